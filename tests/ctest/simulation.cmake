@@ -213,7 +213,7 @@ terrarium_test(record.replay record 1500 LOCK releases COMMAND ${track_record})
 terrarium_test(long.record long 3000 LOCK releases COMMAND ${long} ${track_record})
 programs_test(etcd programs 2500 clusters.py etcd LONG)
 programs_test(hashicorp_raft programs 750 clusters.py hashicorp_raft LONG)
-# For ./dev test --release.
+# Short forms, which tests/runner/release.txt can name in place of the long ones.
 programs_test(short.etcd programs 40 clusters.py etcd)
 programs_test(short.hashicorp_raft programs 40 clusters.py hashicorp_raft)
 programs_test(short.curator programs 60 starters.py curator)

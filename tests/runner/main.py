@@ -14,7 +14,7 @@ import time
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from selection import SETUP, SUITES, Refusal, Test, choose, read_groups, read_tests, with_fixtures
+from selection import PARTS, SETUP, SUITES, Refusal, Test, choose, part_of, read_groups, read_tests, with_fixtures
 
 # For example " 3/20 Test  #7: unit.tree .......***Failed    0.52 sec".
 ENDED = re.compile(r" *\d+/\d+ Test +#\d+: (\S+?) \.*(?:\*\*\*| +)(\D+?) +([\d.]+) sec")
@@ -43,6 +43,7 @@ def parse_options() -> argparse.Namespace:
         parser.add_argument("--" + flag, action="store_true")
     for flag in ("group", "without"):
         parser.add_argument("--" + flag, action="append", default=[], choices=read_groups())
+    parser.add_argument("--part", type=int, choices=PARTS)
     parser.add_argument("--changed")
     parser.add_argument("--products", nargs="*")
     parser.add_argument("--build", type=Path, default=Path("build"))
@@ -147,6 +148,10 @@ def main() -> int:
     failed = set(listed.read_text(encoding="ascii").split()) if listed.exists() else set()
     try:
         chosen, analyzed = choose(options, tests, failed)
+        if options.part is not None:
+            if not options.release:
+                raise Refusal("--part needs --release")
+            chosen = [test for test in chosen if part_of(test) == options.part]
         if not chosen:
             raise Refusal("no test has failed since its last run" if options.failed else "these options select no test")
     except Refusal as refusal:

@@ -61,6 +61,8 @@ expect 2 'install needs a directory' - install
 expect 2 'test --group: apche: unknown; did you mean apache?' - test --gate --group apche
 expect 2 'test --without: x: unknown; expected one of: fast lint ' - test --without=x
 expect 2 'test --group needs one of these groups: fast lint ' - test --group
+expect 2 'test --part needs 1 or 2' - test --release --part
+expect 2 'test --part: third: unknown; expected one of: 1 2' - test --release --part=third
 expect 2 'test --changed needs a commit' - test --changed
 expect 2 'test --changed: nowhere: not a commit' - test --changed nowhere
 expect 2 'ensemble: unexpected argument: now' - ensemble up now

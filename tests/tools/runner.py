@@ -4,6 +4,7 @@ usage: runner.py
 """
 import json
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -67,10 +68,11 @@ class Runner(Project):
         self.write("tests/ports.sh", PORTS)
         self.write("tests/kill.sh", KILL)
         self.write(".gitignore", "build\n")
+        self.runner = ROOT / "tests/runner"
         self.call(0, "cmake", "-B", "build", "-G", "Ninja")
 
     def run_tests(self, code, *options, **variables):
-        return self.call(code, sys.executable, ROOT / "tests/runner/main.py", *options, **variables)
+        return self.call(code, sys.executable, self.runner / "main.py", *options, **variables)
 
     def results(self):
         return {one["name"]: one["result"] for one in json.loads((self.folder / "build/test/results.json").read_text())}
@@ -130,15 +132,45 @@ class Runner(Project):
         self.assertEqual(self.listed("--wide"), {"d.orphan"})
         self.assertEqual(len(self.listed("--full")), PROJECT[1].count("terrarium_test(") - 1)
 
-    def test_a_release_needs_the_gate_and_every_listed_test(self):
-        self.assertIn("no such test", self.run_tests(2, "--release", "--list"))
-        listed = (ROOT / "tests/runner/release.txt").read_text().replace("*", "one").splitlines()
-        names = {name for line in listed if not line.startswith("#") for name in line.split() if "." in name}
-        self.write("tests/CMakeLists.txt",
-                   PROJECT[1] + "".join(f"terrarium_test({name} long 1 COMMAND true)\n" for name in names))
+    def exclude(self, text):
+        """Continues with a copy of the runner, whose release.txt has this text."""
+        self.runner = shutil.copytree(ROOT / "tests/runner", self.folder / "runner", dirs_exist_ok=True)
+        self.write("runner/release.txt", text)
+
+    def add_tests(self, text):
+        self.write("tests/CMakeLists.txt", PROJECT[1] + text)
         self.call(0, "cmake", "-B", "build")
-        self.assertEqual(self.listed("--release"), self.listed("--gate") | names
-                         | {"d.orphan", "d.unbuilt", "ports.one", "ports.two"})
+
+    def test_a_release_runs_every_test_that_is_not_excluded(self):
+        self.exclude("# comment\n\nd.hours | shorter: d.script\nports.* d.orphan | reason: they need a network\n")
+        self.assertEqual(self.listed("--release"),
+                         self.listed("--full") - {"d.hours", "d.orphan", "ports.one", "ports.two"})
+        self.assertIn("d.hours", self.listed("--release", "d.hours"))
+
+    def test_a_wrong_exclusion_is_refused(self):
+        for text, message in (("d.gone | reason: slow", "release.txt:1: d.gone: no such test"),
+                              ("d.hours | shorter: d.gone", "d.gone: no such test"),
+                              ("d.hours", "expected"), ("d.hours | reason: ", "expected"),
+                              ("a.slow | shorter: a.cheap", "a.slow is in the gate"),
+                              ("d.hours | shorter: d.script\nd.script | reason: slow", "d.script is excluded too")):
+            self.exclude(text)
+            self.assertIn(message, self.run_tests(2, "--release", "--list"))
+
+    def test_the_parts_divide_a_release(self):
+        self.exclude("")
+        self.add_tests("terrarium_test(f.new programs 1 COMMAND true)\n")
+        first, second = (self.listed("--release", "--part", part) for part in "12")
+        self.assertEqual(second, {"f.new", "d.analyzed"})
+        self.assertEqual(first, self.listed("--release") - second)
+        self.assertIn("--part needs --release", self.run_tests(2, "--part", "1"))
+
+    def test_a_part_must_fit_into_its_time(self):
+        self.exclude("")
+        for code, options, minutes in (0, "", 101), (1, "ALONE", 151):
+            self.add_tests("terrarium_test(build.slow setup 6000 COMMAND true)\n"
+                           f"terrarium_test(f.new programs 6000 {options} NEEDS build.slow COMMAND true)\n")
+            self.assertIn(f"part 2: 2 tests, {minutes} minutes",
+                          self.call(code, sys.executable, self.runner / "release_time.py", "build"))
 
     def test_changes_select_groups_scripts_and_analyzed_files(self):
         self.call(0, "sh", "-c", "git init -q && git add . && git -c user.name=test "
