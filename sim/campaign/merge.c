@@ -17,7 +17,10 @@
  *
  * A scheduler collects the output of many processes, often in one file and mixed with standard
  * error. So every line that is not a summary is skipped. If a shard was run twice, the first
- * summary is counted. The second may have got further, so its other findings are kept. */
+ * summary is counted. The second may have got further, so its other findings are kept.
+ *
+ * An interrupted shard counts as missing, because a complete run of it may follow. Its findings are
+ * added last, unless a complete shard has the same kind. */
 
 #define SHARDS_MAX (1u << 20)
 
@@ -25,9 +28,14 @@ struct seed_range {
     uint64_t first, last;
 };
 
+struct shard_seen {
+    bool complete, interrupted;
+};
+
 struct merge {
     struct campaign_report sum;
-    bool *seen; /* by shard */
+    struct campaign_report *interrupted; /* only the findings of such shards */
+    struct shard_seen *seen;             /* by shard */
     uint64_t shards;
     struct seed_range *ranges; /* of the summaries without --shard */
     uint32_t range_count;
@@ -334,6 +342,22 @@ static void take_member(struct span key, const struct json_value *value,
 
 /* ---- totals ---- */
 
+static void merge_add_kinds(struct campaign_report *sum, const struct campaign_report *report)
+{
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        const struct campaign_kind *kind = &report->kinds[i];
+        struct campaign_kind *known = campaign_report_kind(sum, kind->name, &kind->story);
+        uint64_t count = known == NULL ? 0 : known->count;
+
+        if (known != NULL && (count == 0 || kind->first_seed < known->first_seed)) {
+            *known = *kind;
+        }
+        if (known != NULL) {
+            known->count = count + kind->count;
+        }
+    }
+}
+
 static void merge_add(struct campaign_report *sum, const struct campaign_report *report)
 {
     sum->worlds += report->worlds;
@@ -370,24 +394,13 @@ static void merge_add(struct campaign_report *sum, const struct campaign_report 
     }
     sum->timed_out = sum->timed_out || report->timed_out;
     sum->broken = sum->broken || report->broken;
-    for (uint32_t i = 0; i < report->kind_count; i++) {
-        const struct campaign_kind *kind = &report->kinds[i];
-        struct campaign_kind *known = campaign_report_kind(sum, kind->name, &kind->story);
-        uint64_t count = known == NULL ? 0 : known->count;
-
-        if (known != NULL && (count == 0 || kind->first_seed < known->first_seed)) {
-            *known = *kind;
-        }
-        if (known != NULL) {
-            known->count = count + kind->count;
-        }
-    }
+    merge_add_kinds(sum, report);
     for (uint32_t i = 0; i < campaign_guest()->probe_count; i++) {
         sum->probes[i] += report->probes[i];
     }
 }
 
-/* Add the kinds of findings that only a second run of a shard has. */
+/* Add the kinds of findings that only a second or an interrupted run of a shard has. */
 static void merge_add_new(struct campaign_report *sum, const struct campaign_report *report)
 {
     for (uint32_t i = 0; i < report->kind_count; i++) {
@@ -399,7 +412,6 @@ static void merge_add_new(struct campaign_report *sum, const struct campaign_rep
             sum->found += run_is_failure(kind->result) ? kind->count : 0;
         }
     }
-    sum->broken = sum->broken || report->broken;
 }
 
 /* Shards belong together if program, options and range are the same. */
@@ -457,6 +469,21 @@ static bool merge_range(struct merge *merge, const struct campaign_report *repor
     return true;
 }
 
+static void merge_take_interrupted(struct merge *merge, const struct campaign_report *report)
+{
+    struct shard_seen *seen = &merge->seen[report->shard.nth];
+
+    fprintf(cli_message(), "%s:%llu: shard %llu was interrupted; it is ignored%s\n", merge->path,
+            (unsigned long long)merge->line, (unsigned long long)report->shard.nth,
+            report->kind_count > 0 ? ", except for its findings" : "");
+    if (seen->interrupted) {
+        merge_add_new(merge->interrupted, report);
+    } else {
+        merge_add_kinds(merge->interrupted, report);
+    }
+    seen->interrupted = true;
+}
+
 static bool merge_take(struct merge *merge, struct campaign_report *report)
 {
     bool again = false;
@@ -475,18 +502,16 @@ static bool merge_take(struct merge *merge, struct campaign_report *report)
                                         : "warning: this campaign printed a warning");
     }
     if (report->interrupted && report->shard.of > 0) {
-        fprintf(cli_message(),
-                "%s:%llu: shard %llu was interrupted; it is ignored, with its %llu finding%s\n",
-                merge->path, (unsigned long long)merge->line, (unsigned long long)report->shard.nth,
-                (unsigned long long)report->found, cli_plural(report->found));
+        merge_take_interrupted(merge, report);
         return true;
     }
     merge->sum.interrupted = merge->sum.interrupted || report->interrupted;
-    if (report->shard.of == 0 ? !again : !merge->seen[report->shard.nth]) {
-        merge->seen[report->shard.nth] = true;
+    if (report->shard.of == 0 ? !again : !merge->seen[report->shard.nth].complete) {
+        merge->seen[report->shard.nth].complete = true;
         merge_add(&merge->sum, report);
     } else {
         merge_add_new(&merge->sum, report);
+        merge->sum.broken = merge->sum.broken || report->broken;
     }
     return true;
 }
@@ -633,7 +658,7 @@ static uint64_t merge_missing(const struct merge *merge)
     uint64_t missing = 0;
 
     for (uint64_t i = 0; i < merge->sum.shard.of; i++) {
-        if (!merge->seen[i]) {
+        if (!merge->seen[i].complete) {
             fprintf(cli_message(), "shard %llu/%llu is missing\n", (unsigned long long)i,
                     (unsigned long long)merge->sum.shard.of);
             missing++;
@@ -647,9 +672,10 @@ int campaign_merge(const struct campaign_settings *settings)
     const size_t size = campaign_guest()->probe_count;
     void *room = calloc(2 * size + 1, sizeof(campaign_probes));
     campaign_probes *sums = room;
-    struct merge merge = {.sum = {.probes = sums}};
+    struct merge merge = {.sum = {.probes = sums},
+                          .interrupted = calloc(1, sizeof(struct campaign_report))};
     int result = CLI_USAGE;
-    bool good = room != NULL;
+    bool good = room != NULL && merge.interrupted != NULL;
 
     for (uint32_t i = 0; good && i < settings->file_count; i++) {
         good = merge_file(&merge, settings->files[i], sums + size);
@@ -657,6 +683,7 @@ int campaign_merge(const struct campaign_settings *settings)
     if (good && merge.shards == 0) {
         cli_error("sim fuzz --merge", "these files contain no summary; run the shards with --json");
     } else if (good) {
+        merge_add_new(&merge.sum, merge.interrupted);
         merge.sum.missing = merge_missing(&merge) > 0 || merge.sum.missing || merge.sum.interrupted;
         if (evidence_all(&merge.sum.evidence, EVIDENCE_CUT_SHORT) > 0) {
             cli_error("warning", "a shard has worlds that were cut short");
@@ -674,6 +701,7 @@ int campaign_merge(const struct campaign_settings *settings)
         }
         result = campaign_report_conclude(&merge.sum, settings, CLI_OK);
     }
+    free(merge.interrupted);
     free(merge.ranges);
     free(merge.seen);
     free(room);

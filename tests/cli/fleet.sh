@@ -59,6 +59,16 @@ merge 1 '^       5  agreement (first: seed 8)' "$work/found"
 merge 1 '^          terrarium sim fuzz --profile network --seeds 8..8 --save findings' "$work/found"
 merge 1 ': 20 worlds, 5 findings' "$work/found"
 
+# An interrupted shard is missing, but its findings are kept. They do not count twice if the shard runs again.
+found 0 3 2 | sed 's/"shards":3,/&"interrupted":true,"next":5,/' >"$work/cancelled"
+merge 1 '^       2  agreement (first: seed 3)' "$work/cancelled" "$work/1" "$work/2"
+merge 1 'shard 0/3 is missing' "$work/cancelled" "$work/1" "$work/2"
+merge 1 ': 20 worlds, 2 findings' "$work/cancelled" "$work/0" "$work/1" "$work/2"
+merge 1 ': 20 worlds, 5 findings' "$work/cancelled" "$work/found"
+merge 1 ': 20 worlds, 5 findings' "$work/found" "$work/cancelled"
+found 1 8 3 | sed 's/"shards":3,/&"interrupted":true,"next":12,/' >"$work/another"
+merge 1 '^       5  agreement (first: seed 3)' "$work/another" "$work/cancelled" "$work/cancelled"
+
 # The examples, with a short range. For Kubernetes the command is the text after `args`.
 sed -n '/^ *- |$/,/^ *env:$/p' "$source/packaging/fleet/kubernetes.yaml" | sed '1d;$d' >"$work/pod.sh"
 for nth in 0 1; do
@@ -71,4 +81,18 @@ merge 0 '^fuzz --profile quiet: 5 worlds, 0 findings' "$work/slurm-0" "$work/slu
 merge 0 '^fuzz --profile quiet: 5 worlds, 0 findings' "$work/pod-0" "$work/pod-1"
 grep -q '"first":471100000001,"last":471100000005,"shard":1,"shards":2,' "$work/slurm-1" || complain "slurm.sh: other seeds"
 grep -q '"first":20439000000001,"last":20439000000005,"shard":1,"shards":2,' "$work/pod-1" || complain "kubernetes.yaml: other seeds"
+
+# A task that cannot search fails.
+export SLURM_ARRAY_JOB_ID=1 SLURM_ARRAY_TASK_ID=0 SLURM_ARRAY_TASK_MIN=0 SLURM_ARRAY_TASK_COUNT=1
+expect_output 2 nonsense env TERRARIUM="$program" PROFILE=nonsense sh "$source/packaging/fleet/slurm.sh"
+expect_output 127 absent env TERRARIUM="$work/absent" sh "$source/packaging/fleet/slurm.sh"
+# After SIGTERM, it waits for the program.
+cat >"$work/cancels" <<'END'
+#!/bin/sh
+kill $PPID
+echo summary
+exit 130
+END
+chmod +x "$work/cancels"
+expect_output 130 summary env TERRARIUM="$work/cancels" sh "$source/packaging/fleet/slurm.sh"
 exit $failed
