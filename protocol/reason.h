@@ -22,8 +22,7 @@
     X(SYNC_TIMEOUT, "sync-timeout", "no quorum synchronised with the leader within initLimit")     \
     X(EPOCH_ACK_IMPOSSIBLE, "epoch-ack-impossible",                                                \
       "too many voters reconnected after accepting the new epoch, so another epoch is needed")     \
-    X(VOTER_LEFT, "voter-left",                                                                    \
-      "no quorum of followers has connected in time after its election")          \
+    X(VOTER_LEFT, "voter-left", "no quorum of followers has connected in time after its election") \
     X(VOTER_EPOCH_HIGHER, "voter-epoch-higher",                                                    \
       "a voter has accepted a higher epoch than the leader's")                                     \
     X(QUORUM_LOST, "quorum-lost", "the leader lost its quorum of followers")                       \

@@ -122,5 +122,6 @@ bool zk_trace_text_matches(struct span bytes, struct span text)
         return true; /* release 0.2 reported only the detail */
     }
     return span_is(text, reason_code(reason)) ||
-           (released[reason] != NULL && span_is(text, released[reason])) || (released_later[reason] != NULL && span_is(text, released_later[reason]));
+           (released[reason] != NULL && span_is(text, released[reason])) ||
+           (released_later[reason] != NULL && span_is(text, released_later[reason]));
 }
