@@ -16,7 +16,9 @@ terrarium_test(worlds.coverage coverage 100 COMMAND tools/fuzz_coverage --check)
 
 # --- the bounded search of failovers ---
 terrarium_test(failover.pairs simulation 35 COMMAND build/tests/failover_search)
-terrarium_test(failover.mutants simulation 15 COMMAND tools/mutant_failovers deserted_leader_waits spent_promise_counts)
+# Two stalls, a lost commit, two leaders of one epoch, and an assertion.
+terrarium_test(failover.mutants simulation 20 COMMAND tools/mutant_failovers deserted_leader_waits spent_promise_counts
+               m07_empty_is_in_sync quorum_of_half m17_vote_without_tail)
 terrarium_test(failover.triples.death seeds 20 COMMAND build/tests/failover_search --faults 3 death)
 foreach(start election restart hand-over reconfig)
   terrarium_test(failover.triples.${start} long 600 COMMAND build/tests/failover_search --faults 3 --seconds 600 ${start})
