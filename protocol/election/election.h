@@ -96,7 +96,7 @@ struct election {
     uint64_t grace_until_us;  /* WAKE_NEVER unless only the new membership lacks a quorum */
     int64_t avoided;          /* see election_avoid */
     uint64_t avoided_until_us;
-    uint64_t answered; /* the non-voters that have had a reply: a bit for each id modulo 64 */
+    uint64_t answered; /* the number of replies to non-voters in the present resend interval */
     uint64_t answered_until_us;
     bool decided;
     bool found_established; /* a quorum already followed the leader of `current` */

@@ -284,9 +284,10 @@ START_TEST(test_a_looking_voter_ends_the_exchange_with_a_non_voter)
     cluster_start(&cluster, 1, 0, 0);
 
     ck_assert_uint_eq(count_replies(4, VOTE_OBSERVING, 0), 0);
-    ck_assert_uint_eq(count_replies(4, VOTE_LOOKING, 0), 1);
+    for (uint32_t i = 0; i < 64; i++) {
+        ck_assert_uint_eq(count_replies(4, VOTE_LOOKING, 0), 1);
+    }
     ck_assert_uint_eq(count_replies(4, VOTE_LOOKING, 199 * MS), 0);
-    ck_assert_uint_eq(count_replies(5, VOTE_LOOKING, 199 * MS), 1);
     ck_assert_uint_eq(count_replies(4, VOTE_LOOKING, 200 * MS), 1);
     cluster_close(&cluster);
 }

@@ -250,16 +250,14 @@ START_TEST(test_a_lying_voter_is_survived)
             int64_t from = rand_below(&cluster.rand, 8) == 0 ? 77 : 5;
 
             if (from == 77) {
-                /* Not in the membership, and the mailbox has no such server. A LOOKING server
-                 * limits the rate of its replies. */
+                /* Not in the membership, and the mailbox has no such server. */
                 const struct election *election = &cluster.servers[to].election;
                 const uint32_t asked = lie.state == VOTE_LOOKING ? 1 : 0;
 
                 fx_clear(&cluster.fx);
                 election_on_notification(&cluster.servers[to].election, &cluster.fx, cluster.now_us,
                                          from, &lie);
-                CHECK_SEED(election->out.count == asked ||
-                           (election->out.count == 0 && election->state == VOTE_LOOKING));
+                CHECK_SEED(election->out.count == asked);
                 election_out_clear(&cluster.servers[to].election);
             } else {
                 cluster_give(&cluster, to, from, &lie);
