@@ -1,5 +1,5 @@
 /* saved.h - the comments at the top of a saved finding, which say what its replay needs and what
- * that should give (docs/simulate/findings.md). They name programs, but never their commands. */
+ * that should give (docs/simulate/regressions.md). They name programs, but never their commands. */
 #ifndef SIM_LOAD_SAVED_H
 #define SIM_LOAD_SAVED_H
 
