@@ -33,10 +33,7 @@ def write_overlay(module: Path, edits: tuple[Edit, ...], folder: Path) -> Path:
     for edit in edits:
         original = module / edit.file.replace("raft/", "vendor/github.com/hashicorp/raft/")
         copy = folder / edit.file.replace("/", "-")
-        text = (copy if copy.exists() else original).read_text()
-        if text.count(edit.old) != edit.count:
-            raise BenchmarkError(f"{edit.file} has {edit.old!r} {text.count(edit.old)} times, not {edit.count}")
-        copy.write_text(text.replace(edit.old, edit.new))
+        copy.write_text(edit.apply((copy if copy.exists() else original).read_text()))
         copies[str(original)] = str(copy)
     overlay = folder / "overlay.json"
     overlay.write_text(json.dumps({"Replace": copies}))

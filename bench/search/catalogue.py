@@ -17,11 +17,16 @@ class BenchmarkError(Exception):
 
 @dataclass(frozen=True)
 class Edit:
-    """Replaces a text that occurs `count` times in a file of a Go module, or in raft/FILE of that library."""
+    """Replaces a text that occurs `count` times in a source file. raft/FILE is a file of that Go library."""
     file: str
     old: str
     new: str
     count: int = 1
+
+    def apply(self, text: str) -> str:
+        if text.count(self.old) != self.count:
+            raise BenchmarkError(f"{self.file} has {self.old!r} {text.count(self.old)} times, not {self.count}")
+        return text.replace(self.old, self.new)
 
 
 @dataclass(frozen=True)

@@ -1,13 +1,14 @@
-"""Tests the parts of bench/search that need neither a download nor a simulator."""
+"""Tests the parts of bench/search and bench/fixes that need neither a download nor a simulator."""
 import sys
 import unittest
 from pathlib import Path
 
 SEARCH = Path(__file__).resolve().parents[2] / "bench/search"
-sys.path[:0] = [str(SEARCH), str(SEARCH / "held-out/systems")]
+sys.path[:0] = [str(SEARCH), str(SEARCH / "held-out/systems"), str(SEARCH.parent / "fixes")]
 
 import catalogue  # noqa: E402
 import client  # noqa: E402
+import planted  # noqa: E402
 import simulator  # noqa: E402
 
 
@@ -24,6 +25,16 @@ class Runner(unittest.TestCase):
     def test_omitted_kinds_are_joined(self):
         self.assertEqual(simulator.also_omit(["--omit", "a", "--probes"], ("b", "c")), ["--probes", "--omit", "b,c,a"])
         self.assertEqual(simulator.also_omit(["--probes"], ()), ["--probes"])
+
+
+class Fixes(unittest.TestCase):
+    def test_the_builds_of_a_bug_have_different_sources(self):
+        bugs = planted.all_bugs()
+        self.assertEqual({bug.half for bug in bugs}, {"development", "held-out"})
+        for bug in bugs:
+            with self.subTest(bug.name):
+                sources = {planted.edited(bug.source, edits) for edits in bug.variants.values()}
+                self.assertEqual(len(sources), len(bug.variants))
 
 
 class Client(unittest.TestCase):
