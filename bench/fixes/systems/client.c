@@ -38,7 +38,7 @@ static struct word member(const char *line, const char *name)
 
 static FILE *connect_to(const char *host, int timeout_ms)
 {
-    struct timeval timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000};
+    struct timeval timeout = {timeout_ms / 1000, timeout_ms % 1000 * 1000L};
     struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
     struct addrinfo *address;
 
@@ -66,7 +66,7 @@ static bool send_request(FILE *server, const char *line)
                  member(line, strcmp(type.text, "cas") == 0 ? "to" : "value").text,
                  member(line, "from").text);
 
-    return send(fileno(server), request, length, MSG_NOSIGNAL) == length;
+    return send(fileno(server), request, (size_t)length, MSG_NOSIGNAL) == length;
 }
 
 static void print_reply(const char *line, int code, int value, const char *leader)
@@ -89,9 +89,11 @@ int main(void)
     char line[512];
 
     while (fgets(line, sizeof line, stdin) != NULL) {
-        struct word host = member(line, "dest"), leader = {""};
+        struct word host = member(line, "dest");
+        struct word leader = {""};
         FILE **server = &servers[host.text[1] - '1'];
-        int code = UNKNOWN, value = 0;
+        int code = UNKNOWN;
+        int value = 0;
         char reply[80];
 
         if (*server == NULL) {

@@ -49,7 +49,7 @@ static void append(const void *data, size_t size)
         ssize_t written = write(journal, (const char *)data + done, size - done);
 
         check(written > 0, "write");
-        done += written;
+        done += (size_t)written;
     }
 }
 
@@ -136,8 +136,11 @@ static void execute(int client, const char *type, struct record record, uint32_t
 
 static void *serve(void *client)
 {
-    char line[160], type[8];
-    uint32_t key, value, expected;
+    char line[160];
+    char type[8];
+    uint32_t key;
+    uint32_t value;
+    uint32_t expected;
 
     while (fgets(line, sizeof line, client) != NULL && strchr(line, '\n') != NULL &&
            sscanf(line, "%7s k%u %u %u", type, &key, &value, &expected) == 4 && key < KEYS_MAX) {
@@ -163,7 +166,8 @@ int main(int argc, char **argv)
         FILE *client = fdopen(accept(listener, NULL, NULL), "r");
         pthread_t thread;
 
-        check(client != NULL && pthread_create(&thread, NULL, serve, client) == 0, "accept");
+        check(client != NULL, "accept");
+        check(pthread_create(&thread, NULL, serve, client) == 0, "start a thread");
         pthread_detach(thread);
     }
 }
