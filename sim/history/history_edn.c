@@ -212,15 +212,17 @@ static bool edn_has_objects(struct span text)
     struct edn_reader in = {.rest = edn_skip(text, "["), .json = true};
     struct edn_form name;
     struct edn_form value;
-    uint32_t found = 0;
+    bool has_type = false;
+    bool has_other = false; /* transactions need no "f" */
 
     if (!edn_token(&in, &name) || name.kind != EDN_MAP) {
         return false;
     }
     while (edn_next(&in, &name) && edn_next(&in, &value)) {
-        found += span_is(name.text, "f") || span_is(name.text, "type");
+        has_type = has_type || span_is(name.text, "type");
+        has_other = has_other || span_is(name.text, "f") || span_is(name.text, "process");
     }
-    return found >= 2;
+    return has_type && has_other;
 }
 
 struct span edn_find_operation(struct span line)

@@ -96,13 +96,27 @@ static void describe_cycle(struct check *check, struct isolation_cycle *cycle,
     }
 }
 
+/* The forbidden anomalies that a weaker level forbids than the one that was found, if any. */
+static uint32_t graver_than_found(const struct isolation_result *result)
+{
+    uint32_t graver = 0;
+
+    if (result->verdict == HISTORY_HOLDS) {
+        return isolation_forbidden(result->level.degree);
+    }
+    for (enum isolation_degree degree = ISOLATION_READ_UNCOMMITTED;
+         (isolation_forbidden(degree) >> result->finding.anomaly & 1) == 0; degree++) {
+        graver = isolation_forbidden(degree);
+    }
+    return graver & ((1u << result->finding.anomaly) - 1);
+}
+
 /* An allowed cycle that needs an order says nothing about isolation, so it is not listed. */
 static void check_cycles(struct check *check, const struct isolation_graph *graph,
                          enum isolation_order order)
 {
-    const uint32_t listed = order == ISOLATION_ORDER_NONE
-                                ? UINT32_MAX
-                                : isolation_forbidden(check->result->level.degree);
+    const uint32_t listed =
+        order == ISOLATION_ORDER_NONE ? UINT32_MAX : graver_than_found(check->result);
     const struct history_block *mark = check->work.blocks;
     struct isolation_cycle cycles[ISOLATION_ANOMALY_COUNT] = {0};
 
@@ -210,7 +224,7 @@ void isolation_check(const struct isolation_history *history, struct isolation_l
     isolation_graph_init(&graph, &check.work, history->txn_count);
     isolation_add_data_edges(history, &check.lists, &graph);
     check_cycles(&check, &graph, ISOLATION_ORDER_NONE);
-    if (level.order != ISOLATION_ORDER_NONE && result->verdict == HISTORY_HOLDS &&
+    if (level.order != ISOLATION_ORDER_NONE && graver_than_found(result) >> ISOLATION_G0 != 0 &&
         !check.work.out_of_memory) {
         isolation_add_order_edges(history, &check.lists, level.order, &graph);
         check_cycles(&check, &graph, level.order);
