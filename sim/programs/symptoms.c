@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #define EXAMINED_BYTES 400u /* of a line */
+#define PREFIX_BYTES   48u  /* a later time of day is a part of the message */
 
 static bool is_digit(uint8_t byte)
 {
@@ -296,6 +297,33 @@ static struct span after_timestamp(struct span line)
         at++;
     }
     return at == line.len ? line : span_make(line.at + at, line.len - at);
+}
+
+void symptom_put_shape(struct span line, struct text *text)
+{
+    char room[EXAMINED_BYTES];
+    struct text message;
+    struct span rest;
+
+    text_init(&message, room, sizeof(room));
+    symptom_put_message(line, &message);
+    rest = after_timestamp(span_text(room));
+    symptom_put_without_numbers(rest.len + PREFIX_BYTES < message.len ? span_text(room) : rest,
+                                text);
+}
+
+bool symptom_is_of_network(struct span line)
+{
+    static const char *const words[] = {"connect",   "connecting",  "connection",  "contact",
+                                        "dial",      "unreachable", "no route",    "timeout",
+                                        "timed out", "deadline",    "broken pipe", "EOF"};
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(words); i++) {
+        if (symptom_has_word(line, words[i])) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool symptom_repeats(struct span one, struct span other)

@@ -43,6 +43,11 @@ void symptom_put_message(struct span line, struct text *text);
 /* Append the text with N in the place of each word that has a digit. Such words at its start, which
  * are mostly a timestamp, are left out. */
 void symptom_put_without_numbers(struct span words, struct text *text);
+/* Append what the lines of one logging call have in common: the message without its timestamp and
+ * its numbers. */
+void symptom_put_shape(struct span line, struct text *text);
+/* Is the line about a peer that cannot be reached? */
+bool symptom_is_of_network(struct span line);
 /* Do two lines differ only in their timestamps, or two errors only in their numbers? */
 bool symptom_repeats(struct span one, struct span other);
 

@@ -276,6 +276,7 @@ struct sim_inode {
     uint64_t stale_from, stale_end; /* the first byte that is not zero, and the allocated size */
     uint8_t *unreadable;            /* 1 for each such page (sim_file_readable_end); may be NULL */
     uint64_t unreadable_count;      /* the allocated size */
+    uint64_t lost_us, lost_from;    /* see sim_file_lost_us; the first byte that was lost */
     /* A hard link is only a name. It holds the file that has its content and status, even after
      * that file has lost its own name. NULL for other files. */
     struct sim_file *original;
@@ -288,6 +289,7 @@ struct sim_cache {
     bool posix; /* sim_disk_allow_posix */
     struct sim_cache_rules rules;
     uint64_t power_losses;
+    bool has_lost;                   /* the data of a failed fsync, in any file */
     struct sim_file *roots[DEVICES]; /* the folder "./" of each enum file_dir */
     struct ring changes[DEVICES];    /* of entries and status, not durable yet; oldest first */
     uint64_t serial;                 /* the number of changes so far */
@@ -848,10 +850,9 @@ void sim_store_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
 /* See loss.h. `words` follow the name of the file. */
 void sim_report_loss(const struct sim *sim, const struct sim_process *p,
                      const struct sim_file *file, const char *words);
-#define LOSS_OF_FAILED_SYNC "lost the data of a failed fsync"
-#define LOSS_OF_CREATION    "vanished"
-#define LOSS_OF_REMOVAL     "is back after its removal"
-#define LOSS_OF_RENAME      "lost its rename"
+#define LOSS_OF_CREATION "vanished"
+#define LOSS_OF_REMOVAL  "is back after its removal"
+#define LOSS_OF_RENAME   "lost its rename"
 struct file_view sim_file_view(const struct sim_file *file);
 struct sim_file *sim_file_find(struct sim_store *disk, enum file_dir dir, struct span name);
 /* The first file whose name begins with `folder`; NULL if there is none. */

@@ -348,6 +348,30 @@ uint64_t sim_file_readable_end(struct sim *sim, uint32_t process, uint64_t numbe
     return UINT64_MAX;
 }
 
+uint64_t sim_file_lost_us(struct sim *sim, uint32_t process, uint64_t number)
+{
+    struct sim_store *disk = &sim->processes[process]->disk;
+    const struct sim_file *file =
+        disk->cache != NULL && disk->cache->has_lost ? cache_find_number(disk, number) : NULL;
+
+    return file == NULL ? 0 : file->inode->lost_us;
+}
+
+/* The cache forgets this range. Returns true if that loses the data of a failed fsync. */
+static bool stale_note_loss(const struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                            uint64_t from, uint64_t end)
+{
+    for (uint64_t at = from; at < end && at < file->size; at++) {
+        if (file->inode->stale[at] != 0) {
+            disk->cache->has_lost = true;
+            file->inode->lost_us = sim->now_us;
+            file->inode->lost_from = at;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Any other change makes even an fdatasync commit the journal. */
 static bool cache_only_overwrites(const struct sim_file *file)
 {
@@ -385,6 +409,10 @@ static struct sim_write *cache_record(struct sim *sim, struct sim_file *file, ui
                                 .len = saved,
                                 .length = file->length,
                                 .modified_ns = file->inode->status.modified_ns};
+    if (offset <= file->inode->lost_from &&
+        (file->inode->lost_from < offset + saved || offset + saved >= file->size)) {
+        file->inode->lost_us = 0;
+    }
     if (saved > 0) {
         write->saved = sim_get(sim, saved);
         memcpy(write->saved, file->at + offset, saved);
@@ -611,6 +639,7 @@ struct span sim_file_evict(struct sim *sim, uint32_t process, uint64_t number, u
     if (sim->processes[process]->disk.cache->rules.lost_pages_fail) {
         unreadable_mark(sim, file, *from, end);
     }
+    (void)stale_note_loss(sim, &sim->processes[process]->disk, file, *from, end);
     stale_take(sim, file->inode, *from, end - *from, file->at + *from);
     return span_make(file->at + *from, end - *from);
 }
@@ -625,17 +654,6 @@ static void stale_lose(struct sim *sim, struct sim_file *file)
         file->at[at] ^= inode->stale[at];
     }
     stale_free(sim, inode);
-}
-
-static bool stale_differs(const struct sim_file *file)
-{
-    for (uint64_t at = file->inode->stale_from; at < file->inode->stale_end && at < file->size;
-         at++) {
-        if (file->inode->stale[at] != 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind)
@@ -654,7 +672,8 @@ void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
         sim_inode_of(sim, disk, file)->submitted = 0;
         sim_inode_of(sim, disk, file)->stored = false;
         cache_write_back(sim, disk, file);
-        if (kind == SIM_POWER && stale_differs(file)) {
+        if (kind == SIM_POWER &&
+            stale_note_loss(sim, disk, file, file->inode->stale_from, file->inode->stale_end)) {
             sim_report_loss(sim, p, file, LOSS_OF_FAILED_SYNC);
         }
         if (kind == SIM_POWER) {
