@@ -136,19 +136,33 @@ static bool has_cause(const struct run_story *story, const char *title, const ch
     return contains(story->cause, cause) && (frame == NULL || contains(title, frame));
 }
 
-uint32_t known_find(const struct known_findings *known, const struct campaign_outcome *outcome)
+static uint32_t find_entry(const struct known_findings *known, const char *name,
+                           const struct run_story *story)
 {
     char title[CAMPAIGN_TITLE_BYTES];
 
-    if (!campaign_is_finding(outcome) || outcome->result == RUN_INVALID) {
-        return known->count;
-    }
-    campaign_put_title(outcome->name, &outcome->story, title);
+    campaign_put_title(name, story, title);
     for (uint32_t i = 0; i < known->count; i++) {
-        if (contains(title, known->at[i].text) ||
-            has_cause(&outcome->story, title, known->at[i].text)) {
+        if (contains(title, known->at[i].text) || has_cause(story, title, known->at[i].text)) {
             return i;
         }
     }
     return known->count;
+}
+
+uint32_t known_find(const struct known_findings *known, const struct campaign_outcome *outcome)
+{
+    struct run_story former;
+    uint32_t entry;
+
+    if (!campaign_is_finding(outcome) || outcome->result == RUN_INVALID) {
+        return known->count;
+    }
+    entry = find_entry(known, outcome->name, &outcome->story);
+    if (entry < known->count) {
+        return entry;
+    }
+    former = outcome->story;
+    memcpy(former.cause, former.former_cause, sizeof(former.cause));
+    return find_entry(known, outcome->name, &former);
 }

@@ -61,6 +61,20 @@ static void report(struct adapter *adapter, enum message_verdict verdict, const 
              span_make(room, text.len));
 }
 
+static void note_error(struct adapter *adapter, const struct message *message,
+                       const struct service_reply *reply)
+{
+    struct json_value text;
+
+    bytes_clear(&adapter->scratch);
+    if (message_member(message, "text", &text) && text.kind != JSON_WORD) {
+        (void)json_unescape(text.text, &adapter->scratch);
+    }
+    service_take_error(adapter->run, reply->client,
+                       reply->client == adapter->process ? adapter->open.server : adapter->process,
+                       bytes_span(&adapter->scratch), reply->has_leader);
+}
+
 /* Emit the reply to `request` as a datagram for its client. */
 static enum message_verdict send_reply(struct adapter *adapter, const struct message *message,
                                        const struct service_request *request, struct text *why)
@@ -71,6 +85,11 @@ static enum message_verdict send_reply(struct adapter *adapter, const struct mes
 
     if (verdict == MESSAGE_GOOD) {
         service_send_reply(adapter->fx, &reply);
+    }
+    /* A cas that finds another value has been served. */
+    if (verdict == MESSAGE_GOOD && reply.fate != SERVICE_OK &&
+        (request->op != SERVICE_CAS || reply.leader != SERVICE_MISMATCH)) {
+        note_error(adapter, message, &reply);
     }
     return verdict;
 }

@@ -143,6 +143,9 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
     if (story->states[0] != 0) {
         fprintf(out, "  servers: %s\n", story->states);
     }
+    if (story->errors[0] != 0) {
+        fprintf(out, "  commonest results in the recovery time: %s\n", story->errors);
+    }
     if ((parts & CLI_STORY_FAULTS) != 0) {
         print_conflicts(out, story);
         print_faults(out, story);
@@ -159,6 +162,10 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
         print_lines(out, story->refusals, story->refusal_count, false);
     }
     print_first_error(out, story);
+    if (story->repeated.text[0] != 0) {
+        fputs("  printed throughout the outage:\n", out);
+        print_lines(out, &story->repeated, 1, false);
+    }
     if (story->line_count > 0) {
         fputs(cites_line(story) ? "  last output around the finding (>):\n" : "  last output:\n",
               out);
@@ -240,6 +247,8 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_put_str(json, "kind", story->kind);
     json_put_str(json, "frame", story->frame);
     json_put_str(json, "servers", story->states);
+    json_put_str(json, "errors", story->errors);
+    json_lines(json, "repeated", &story->repeated, story->repeated.text[0] != 0);
     json_conflicts(json, story);
     json_put_list(json, "unusual");
     for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
@@ -334,6 +343,8 @@ void cli_story_read(const struct json_value *object, struct run_story *story)
     cli_json_line(object, "kind", story->kind, sizeof(story->kind));
     cli_json_line(object, "frame", story->frame, sizeof(story->frame));
     cli_json_line(object, "servers", story->states, sizeof(story->states));
+    cli_json_line(object, "errors", story->errors, sizeof(story->errors));
+    (void)read_lines(object, "repeated", &story->repeated, 1);
     read_conflicts(object, story);
     story->unusual = read_unusual(object);
 }

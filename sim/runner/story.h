@@ -15,13 +15,14 @@
 #define RUN_STORY_REFUSALS    6u
 #define RUN_STORY_TEXT_BYTES  400u
 #define RUN_STORY_CAUSE_BYTES 160u
+#define RUN_STORY_PLAIN_BYTES 240u
 #define RUN_STORY_QUOTE       ", after the line: " /* in `what`, before a line that is also cited */
 #define RUN_STORY_EFFECT      "; effect: "         /* in a power loss, before what it has lost */
+#define RUN_LOST_WRITE        "lost write"         /* a `kind` */
 
-#define RUN_BLAME_SERVERS   "servers"
-#define RUN_BLAME_CLIENTS   "clients"
-#define RUN_BLAME_SCENARIO  "scenario"
-#define RUN_ADVICE_RECOVERY "the option recovery= of the `cluster` line allows a slower recovery"
+#define RUN_BLAME_SERVERS  "servers"
+#define RUN_BLAME_CLIENTS  "clients"
+#define RUN_BLAME_SCENARIO "scenario"
 
 struct run_story_line {
     uint64_t at_us;
@@ -47,6 +48,7 @@ struct run_story {
     /* What tells it from other findings of the same check, such as an error message without its
      * numbers; may be empty. */
     char cause[RUN_STORY_CAUSE_BYTES];
+    char former_cause[RUN_STORY_CAUSE_BYTES]; /* that of release 0.7, which --known also matches */
     char frame[RUN_STORY_FRAME_BYTES];  /* of a crash: the top one in the program; may be empty */
     char kind[RUN_STORY_CAUSE_BYTES];   /* "stale read", or a checker's title; may be empty */
     char details[RUN_STORY_TEXT_BYTES]; /* of an assertion; may be empty */
@@ -57,14 +59,18 @@ struct run_story {
     char blame[12];    /* one of RUN_BLAME_*; empty if that is unknown */
     char advice[240];  /* what would excuse the failure; may be empty */
     char states[RUN_STORY_TEXT_BYTES]; /* of the servers, if a wait has failed; else empty */
-    uint32_t unusual;        /* bit i: run_unusual_faults[i] may have caused the failure */
+    char errors[RUN_STORY_TEXT_BYTES]; /* what the clients got during an outage; else empty */
+    uint32_t unusual;        /* bit i: run_unusual_faults[i] has lost data before the failure */
     uint32_t earlier_faults; /* those that `faults` leaves out */
     struct run_story_conflict conflicts[RUN_STORY_CONFLICTS];
     struct run_story_line first_error; /* of the blamed process; its text may be empty */
+    struct run_story_line repeated;    /* what a server keeps printing during an outage; likewise */
     uint32_t conflict_count, fault_count, stall_count, refusal_count, line_count;
     struct run_story_line refusals[RUN_STORY_REFUSALS]; /* the last ones of the model of Linux */
     struct run_story_line stalls[RUN_STORY_STALLS];     /* the last ones of threads */
     struct run_story_line faults[RUN_STORY_FAULTS];     /* the likeliest causes */
+    char plain_faults[RUN_STORY_FAULTS]
+                     [RUN_STORY_PLAIN_BYTES]; /* the same in plain words, or empty */
     struct run_story_line
         lines[RUN_STORY_LINES]; /* those around the cited ones, or the last ones */
 };
@@ -75,6 +81,8 @@ struct run_unusual {
     const char *words; /* "a stopped monotonic clock" */
 };
 extern const struct run_unusual run_unusual_faults[];
+/* The bit of this kind in run_story.unusual, or 0. */
+uint32_t run_unusual_bit(const char *kind);
 
 /* "c2 read -> [] (2.000000s to 2.000400s), answered by n3 (cut off since 1.100s)" */
 struct text;

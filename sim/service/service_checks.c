@@ -99,7 +99,6 @@ static void put_conflict(const struct history_ops *history, const struct history
     uint32_t left_out = 0;
     const char *before = " conflicts with ";
 
-    text_format(why, "%s: ", result->anomaly);
     history_describe_op(history, result->op, why);
     for (uint32_t i = 0; i < result->conflict_count; i++) {
         char room[200];
@@ -126,14 +125,18 @@ static void put_conflict(const struct history_ops *history, const struct history
 static void report_violation(struct guest_run *run, const struct history_result *result)
 {
     const struct history_ops *history = &service_run(run)->history;
+    const char *anomaly = service_anomaly(run, result);
+    const bool named = strncmp(result->why, result->anomaly, strlen(result->anomaly)) == 0;
     char room[sizeof(((struct sim_finding *)NULL)->why)];
     struct text text;
 
     service_run(run)->checks.violated = true;
     text_init(&text, room, sizeof(room));
-    text_str(&text, result->why);
+    text_str(&text, named ? anomaly : "");
+    text_str(&text, result->why + (named ? strlen(result->anomaly) : 0));
     if (text.cut) {
         text_init(&text, room, sizeof(room));
+        text_format(&text, "%s: ", anomaly);
         put_conflict(history, result, &text);
     }
     guest_fail_at(run, "linearizable", process_of(run, result->op), result->moment_us,

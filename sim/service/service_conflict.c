@@ -91,7 +91,11 @@ static void put_witness(const struct guest_run *run, const struct service_witnes
     text_str(&text, witness->proof >= PROOF_LIKELY ? name : "");
     text_init(&text, conflict->answer, sizeof(conflict->answer));
     text_format(&text, "%s %s (", verbs[witness->proof], name);
-    guest_put_standing(run, &witness->standing, &text);
+    if (witness->standing.down && witness->proof >= PROOF_LIKELY) {
+        text_str(&text, "just before it went down");
+    } else {
+        guest_put_standing(run, &witness->standing, &text);
+    }
     text_char(&text, ')');
 }
 
@@ -155,19 +159,32 @@ static bool misses_write(const char *anomaly)
            strcmp(anomaly, "reordered adds") == 0;
 }
 
-void service_explain_history(struct guest_run *run, const struct history_result *result)
+/* The last operation that the wrong one contradicts. */
+static const struct service_task *missed_of(const struct guest_run *run,
+                                            const struct history_result *result)
 {
-    const struct service_task *wrong = task_of(run, result->op);
-    const struct service_task *missed = wrong;
-    bool lost;
+    uint32_t missed = result->op;
 
     for (uint32_t i = 0; i < result->conflict_count; i++) {
-        missed = result->conflict[i] == result->op ? missed : task_of(run, result->conflict[i]);
+        missed = result->conflict[i] == result->op ? missed : result->conflict[i];
     }
-    lost = misses_write(result->anomaly) &&
-           (result->lost || wrong->origin == FROM_VERIFY || has_forgotten(missed, &wrong->witness));
-    guest_explain(run, "linearizable", lost ? "lost write" : result->anomaly,
-                  service_suspect(run, missed, wrong));
+    return task_of(run, missed);
+}
+
+const char *service_anomaly(const struct guest_run *run, const struct history_result *result)
+{
+    const struct service_task *wrong = task_of(run, result->op);
+
+    return misses_write(result->anomaly) && (result->lost || wrong->origin == FROM_VERIFY ||
+                                             has_forgotten(missed_of(run, result), &wrong->witness))
+               ? RUN_LOST_WRITE
+               : result->anomaly;
+}
+
+void service_explain_history(struct guest_run *run, const struct history_result *result)
+{
+    guest_explain(run, "linearizable", service_anomaly(run, result),
+                  service_suspect(run, missed_of(run, result), task_of(run, result->op)));
     for (uint32_t i = 0; i < result->conflict_count; i++) {
         service_add_recorded(run, task_of(run, result->conflict[i]));
     }

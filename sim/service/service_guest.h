@@ -41,6 +41,10 @@ const struct guest *service_guest_as(const struct guest *guest, const struct ser
 void service_put_recovered_line(uint64_t recovery_us, struct text *line);
 /* The program of a client has got a request for this server, or with SIM_NONE has replied. */
 void service_program_is_asked(struct guest_run *run, uint32_t process, uint32_t server);
+/* A program has answered a request of this client for `server` with an error, whose text may be
+ * empty. `redirects`: it has named the leader. */
+void service_take_error(struct guest_run *run, uint32_t process, uint32_t server, struct span text,
+                        bool redirects);
 
 /* Call this from `build` to give one run other times than those of the guest's service. */
 bool service_set_times(struct guest_run *run, uint64_t timeout_us, uint64_t recovery_us,

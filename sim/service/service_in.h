@@ -22,7 +22,8 @@
 #define SERVICE_VERBS_MAX         (SERVICE_OPS_MAX + 3u)
 #define SERVICE_RECORDS_MAX       (SERVICE_OPS_MAX + 3u)
 #define SERVICE_SCRATCH_BYTES     (1ull << 30) /* for a checker */
-#define SERVICE_VERB_CAS          2u           /* its index in service_ops_of */
+#define SERVICE_PROBLEM_BYTES     160u
+#define SERVICE_VERB_CAS          2u /* its index in service_ops_of */
 /* `responsive` gives the better message, so it gets time to fail before `verified` does. */
 #define VERIFY_MARGIN_US 30000000u
 
@@ -104,6 +105,7 @@ struct service_task {
     uint64_t began_us;
     uint32_t recorded; /* its index in the history, or HISTORY_NONE */
     struct service_witness witness;
+    const struct service_error *error; /* of its last attempt that a program has failed; or NULL */
     struct service_task *next;
     const struct service_task *earlier; /* the one that any client has begun before it */
 };
@@ -136,11 +138,12 @@ struct service_client {
     uint32_t program_server;
     uint64_t program_asked_us;
 
-    uint64_t maybe_held;     /* a bit for each lock of the workload */
-    uint32_t verify_step;    /* the number of its final operations that have succeeded */
-    bool verify_placed;      /* `verify spread` has chosen its server */
-    bool verify_waits;       /* one of them is under way */
-    char verify_problem[80]; /* of a client program: why the last one has failed */
+    uint64_t maybe_held;  /* a bit for each lock of the workload */
+    uint32_t verify_step; /* the number of its final operations that have succeeded */
+    bool verify_placed;   /* `verify spread` has chosen its server */
+    bool verify_waits;    /* one of them is under way */
+    char verify_problem
+        [SERVICE_PROBLEM_BYTES]; /* of a client program: why the last one has failed */
     /* These two are for a custom workload. */
     uint32_t verify_turns; /* how often a final operation has turned to the next server */
     uint32_t unknowns;     /* its operations with an unknown outcome */
@@ -258,6 +261,7 @@ struct service_run {
     uint32_t client_count, client_room;
     struct history_ops history;
     const struct service_task *last_begun;
+    const struct service_error *last_error;
     struct service_workload workload;
     struct service_verify verify;
     struct service_probes probes;
@@ -426,8 +430,19 @@ uint32_t service_suspect(const struct guest_run *run, const struct service_task 
 void service_add_conflict(struct guest_run *run, uint64_t tag, struct span words);
 /* The same with the words of the history. */
 void service_add_recorded(struct guest_run *run, const struct service_task *task);
-/* Explain a violation of `linearizable`. */
+/* The kind of a violation of `linearizable`, for which a run knows more than its history. */
+const char *service_anomaly(const struct guest_run *run, const struct history_result *result);
+/* Explain such a violation. */
 void service_explain_history(struct guest_run *run, const struct history_result *result);
+
+/* ---- the errors that the clients of programs get: service_errors.c ---- */
+
+/* The report ends the client's task without success. Append why. */
+void service_put_problem(struct guest_run *run, struct service_client *client,
+                         const struct client_report *report, struct text *text);
+/* A check is about to fail, because this server, or with SIM_NONE every one, serves no writes or no
+ * reads. */
+void service_explain_outage(struct guest_run *run, uint32_t server, bool writes);
 
 /* ---- the check `responsive`: service_progress.c ---- */
 

@@ -238,6 +238,7 @@ static void report_hang(struct guest_run *run, uint32_t server, uint32_t verb, s
     text_str(&why, " after them (");
     text_span(&why, problem.len > 0 ? problem : span_text("another server has replied instead"));
     text_char(&why, ')');
+    service_explain_outage(run, server - service_run(run)->first_server, verb != 0);
     guest_fail_by(run, OUTPUT_HANG_CHECK, server, "a server does not answer", span_text(room));
 }
 

@@ -151,7 +151,7 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
                                 const struct service_streak *streak, struct span problem)
 {
     const struct guest_set failed = survived_failures(run);
-    char room[300];
+    char room[400];
     struct text why;
 
     text_init(&why, room, sizeof(room));
@@ -165,6 +165,7 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
     text_str(&why, "; its last operation was ");
     service_put_request(run, &why, task);
     text_format(&why, " (%.*s)", (int)problem.len, (const char *)problem.at);
+    service_explain_outage(run, SIM_NONE, service_writes(task->request.op));
     guest_fail(run, "responsive", span_text(room));
 }
 

@@ -2,7 +2,6 @@
 
 #include "base/ensure.h"
 #include "base/rand.h"
-#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 #include "sim/service/service_wire.h"
 #include "sim/world/misuse.h"
@@ -313,19 +312,11 @@ static void take_failure(struct guest_run *run, struct service_client *client,
                                                        service_writes(client->current->request.op));
     const struct history_reply outcome = {.outcome = certain ? HISTORY_FAILED : HISTORY_UNKNOWN,
                                           .time_us = sim_now(run->sim)};
-    char room[80];
+    char room[SERVICE_PROBLEM_BYTES];
     struct text problem;
 
     text_init(&problem, room, sizeof(room));
-    text_format(&problem,
-                report->news == CLIENT_REFUSED     ? "refused by %s"
-                : report->news == CLIENT_TIMED_OUT ? "no reply from %s"
-                                                   : "%s replied that the outcome is unknown",
-                service_server_name(run, report->server));
-    if (client->program_is_busy && client->program_asked_us < client->current->began_us) {
-        text_init(&problem, room, sizeof(room));
-        text_str(&problem, OUTPUT_CLIENT_IS_BUSY);
-    }
+    service_put_problem(run, client, report, &problem);
     end_task(run, client, &outcome, span_make(problem.at, problem.len), false);
 }
 

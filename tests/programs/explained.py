@@ -128,9 +128,9 @@ def power_losses():
     for loss in 'wal lost 5 of 5', 'new vanished', 'old is back':
         expect_text('the losses', output, loss)
     check('safe' not in output and '--omit' not in output, output)
-    for fault in 'lie-fsync', 'freeze-clock':
+    for fault, advice in ('lie-fsync', ['lie-fsync']), ('freeze-clock', []):
         output = run(f'at 500ms {fault} n1\nat 2s crash n1 power\nwithin 1s expect n1 is up', node='sleep 1;' + node)
-        expect('the unusual faults', re.findall(r'--omit (\S+)', output), [fault])
+        expect('the unusual faults', re.findall(r'--omit (\S+)', output), advice)
 
 
 def needed_fault():

@@ -10,6 +10,16 @@
 #define INVOLVED_MAX   4u
 #define ID_BYTES_LEAST 4u /* longer than the usual name of a process */
 
+#define LOST_SYNC "after losing the data of a failed fsync"
+
+/* Is the finding about servers that do not serve? */
+static bool is_outage(const struct run *run, const struct run_found *found)
+{
+    return found->line == 0 && run->has_program &&
+           (strcmp(found->check, OUTPUT_HANG_CHECK) == 0 ||
+            (strcmp(found->check, "responsive") == 0 && !output_of(run)->has_culprit));
+}
+
 /* ---- the programs involved ---- */
 
 /* Those that the failure names. The checks of a service name its clients, but judge its servers. */
@@ -145,11 +155,9 @@ static const char *blame_check(const struct run *run, const struct run_found *fo
         advise(story, "a client program must reply within timeout_ms, if only with an error");
         return RUN_BLAME_CLIENTS;
     }
-    if (strcmp(found->check, OUTPUT_HANG_CHECK) == 0) {
-        advise(story, RUN_ADVICE_RECOVERY);
-    } else if (story->advice[0] == 0 && run->scenario->guest->service != NULL &&
-               run->server_count < run->process_count &&
-               sim_is_program(run->sim, run->process_count - 1)) {
+    if (!is_outage(run, found) && story->advice[0] == 0 && run->scenario->guest->service != NULL &&
+        run->server_count < run->process_count &&
+        sim_is_program(run->sim, run->process_count - 1)) {
         advise(story, "this assumes that the client program reports each outcome truly");
     }
     return NULL;
@@ -197,6 +205,85 @@ static void tell_cause(const struct run *run, const struct run_found *found,
     }
 }
 
+/* The new part must fit, since it is what tells two titles apart. */
+static void extend_cause(struct run_story *story, const char *part)
+{
+    char room[RUN_STORY_CAUSE_BYTES];
+    struct text text;
+
+    text_init(&text, room, sizeof(room) - strlen(part) - strlen("; "));
+    run_put_printable(span_text(story->cause), &text);
+    text_init(&text, story->cause, sizeof(story->cause));
+    text_format(&text, "%s%s%s", room, room[0] == 0 || part[0] == 0 ? "" : "; ", part);
+}
+
+static struct output_repeat repeat_of(const struct run *run, const struct run_found *found)
+{
+    return output_find_repeat(run, output_of(run)->has_culprit ? found->process : SIM_NONE,
+                              output_of(run)->outage.served_us);
+}
+
+static void tell_outage(const struct run *run, const struct run_found *found,
+                        struct run_story *story)
+{
+    const struct output_repeat repeat = repeat_of(run, found);
+    char shape[RUN_STORY_TEXT_BYTES];
+    char part[RUN_STORY_CAUSE_BYTES / 2];
+    struct text text;
+
+    memcpy(story->errors, output_of(run)->outage.errors, sizeof(story->errors));
+    extend_cause(story, output_of(run)->outage.cause);
+    if (repeat.number == 0) {
+        return;
+    }
+    output_quote_repeat(run, &repeat, story);
+    text_init(&text, shape, sizeof(shape));
+    symptom_put_shape(output_of(run)->entries[repeat.number - 1].text, &text);
+    text_init(&text, part, sizeof(part));
+    text_str(&text, "the log repeats \"");
+    run_put_printable(span_text(shape), &text);
+    text_char(&text, '"');
+    extend_cause(story, part);
+}
+
+/* A loss counts if the server has read that file, and if nothing shows that it has got over it. */
+static bool follows_lost_sync(const struct run *run, const struct run_story *story,
+                              uint32_t process)
+{
+    const struct run_life *life = &exits_of(run)->lives[process];
+    const struct guest_outage *outage = &output_of(run)->outage;
+    uint64_t from_us = story->conflict_count > 0 ? UINT64_MAX : life->sound_us;
+
+    for (uint32_t i = 0; i < story->conflict_count; i++) {
+        if (story->conflicts[i].client[0] != 0 && story->conflicts[i].from_us < from_us) {
+            from_us = story->conflicts[i].from_us;
+        }
+    }
+    from_us = outage->cause[0] != 0 ? outage->served_us : from_us;
+    return life->lost_us > from_us && life->lost_us <= story->since_us;
+}
+
+static void tell_lost_sync(const struct run *run, const struct run_found *found,
+                           struct run_story *story)
+{
+    story->unusual &= ~run_unusual_bit("fail-fsync");
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        if ((!output_of(run)->has_culprit || p == found->process) &&
+            follows_lost_sync(run, story, p)) {
+            story->unusual |= run_unusual_bit("fail-fsync");
+            extend_cause(story, LOST_SYNC);
+            return;
+        }
+    }
+}
+
+void guest_explain_outage(struct guest_run *run, const struct guest_outage *outage)
+{
+    if (!sim_get_finding(run->sim, &(struct sim_finding){0})) {
+        output_of(run_of(run))->outage = *outage;
+    }
+}
+
 void run_put_cause(const char *words, char cause[RUN_STORY_CAUSE_BYTES])
 {
     char room[RUN_STORY_TEXT_BYTES];
@@ -221,6 +308,15 @@ void guest_fail_by(struct guest_run *run, const char *check, uint32_t process, c
     run_put_cause(cause, output->cause);
 }
 
+/* The only server that gives the clients' error, or else the only one that keeps complaining. */
+static uint32_t suspect_of_outage(const struct run *run, const struct run_found *found)
+{
+    struct guest_set set = output_of(run)->outage.servers;
+
+    set = guest_set_count(&set) == 1 ? set : repeat_of(run, found).printers;
+    return guest_set_count(&set) == 1 ? guest_set_next(&set, 0) : SIM_NONE;
+}
+
 /* A failure that names no process is most likely due to a server that cannot start. */
 void blame_suspect(const struct run *run, const struct run_found *found, uint32_t *process,
                    uint64_t *since_us)
@@ -240,6 +336,9 @@ void blame_suspect(const struct run *run, const struct run_found *found, uint32_
             *process = p;
             *since_us = lives[p].failure.at_us;
         }
+    }
+    if (*process == SIM_NONE && is_outage(run, found)) {
+        *process = suspect_of_outage(run, found);
     }
 }
 
@@ -263,6 +362,15 @@ void blame_tell(struct run *run, const struct run_report *report, const struct r
 
     run_tell_stalls(run, &who, story);
     tell_cause(run, found, story);
+    memcpy(story->former_cause,
+           output_of(run)->former_cause[0] != 0 ? output_of(run)->former_cause : story->cause,
+           sizeof(story->cause));
+    if (is_outage(run, found)) {
+        tell_outage(run, found, story);
+    }
+    if (exits_of(run)->lives != NULL) {
+        tell_lost_sync(run, found, story);
+    }
     output_quote(run, cited_by(run, found), &who,
                  follows_ids(run, found) ? find_id(found->why) : (struct span){0}, story);
     if (blamed != SIM_NONE && sim_is_program(run->sim, blamed)) {

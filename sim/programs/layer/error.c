@@ -18,7 +18,7 @@ static bool is_log_line(const struct output_entry *entry, uint32_t process)
 
 /* The number, from 1, of the last line with the highest rank, if that is at least `least`. */
 static uint32_t find_best(const struct run *run, uint32_t process, enum symptom_rank least,
-                          uint64_t within_us)
+                          uint64_t within_us, bool with_routine)
 {
     struct span next = {0};
     uint32_t best = 0;
@@ -36,7 +36,8 @@ static uint32_t find_best(const struct run *run, uint32_t process, enum symptom_
         }
         rank = symptom_rank(entry->text, next);
         next = entry->text;
-        if (best == 0 ? rank >= least : rank > least) {
+        if ((best == 0 ? rank >= least : rank > least) &&
+            (with_routine || rank == RANK_UNCAUGHT || !output_is_routine(run, entry->text))) {
             best = i + 1;
             least = rank;
         }
@@ -59,14 +60,14 @@ static uint32_t find_symptom(const struct run *run, uint32_t process, struct spa
     return 0;
 }
 
-static uint32_t find_line(const struct run *run, uint32_t process, bool crashed)
+static uint32_t find_line(const struct run *run, uint32_t process, bool crashed, bool with_routine)
 {
-    uint32_t number = find_best(run, process, RANK_ERROR, ERROR_US);
+    uint32_t number = find_best(run, process, RANK_ERROR, ERROR_US, with_routine);
 
     if (number == 0 && !crashed) {
-        number = find_best(run, process, RANK_FATAL, SHUTDOWN_US);
+        number = find_best(run, process, RANK_FATAL, SHUTDOWN_US, with_routine);
     }
-    return number != 0 ? number : find_best(run, process, RANK_PLAIN, PLAIN_US);
+    return number != 0 ? number : find_best(run, process, RANK_PLAIN, PLAIN_US, with_routine);
 }
 
 /* The first later line of the same program that is indented, or that is not. */
@@ -83,11 +84,9 @@ static uint32_t find_below(const struct run *run, uint32_t number, bool indented
     return 0;
 }
 
-void output_find_error(const struct run *run, uint32_t process, struct span symptom, bool crashed,
+static void take_error(const struct run *run, uint32_t first, struct span symptom,
                        struct output_error *error)
 {
-    const uint32_t first =
-        symptom.len > 0 ? find_symptom(run, process, symptom) : find_line(run, process, crashed);
     const struct span line = first == 0 ? symptom : output_of(run)->entries[first - 1].text;
     const bool race = symptom_of(line) == SYMPTOM_GO_RACE; /* only its function tells it apart */
     const uint32_t second =
@@ -105,6 +104,18 @@ void output_find_error(const struct run *run, uint32_t process, struct span symp
     if (second != 0) {
         symptom_put_message(output_of(run)->entries[second - 1].text, &words);
     }
+}
+
+void output_find_error(const struct run *run, uint32_t process, struct span symptom, bool crashed,
+                       struct output_error *error)
+{
+    if (symptom.len > 0) {
+        take_error(run, find_symptom(run, process, symptom), symptom, error);
+        return;
+    }
+    take_error(run, find_line(run, process, crashed, true), symptom, error);
+    memcpy(error->former_words, error->words, sizeof(error->words));
+    take_error(run, find_line(run, process, crashed, false), symptom, error);
 }
 
 /* ---- does the error name something that the model has refused? ---- */

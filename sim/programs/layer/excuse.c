@@ -4,6 +4,7 @@
 
 #include "sim/runner/builtin.h"
 #include "sim/runner/runner_hooks.h"
+#include "sim/world/loss.h"
 #include "sim/world/program.h"
 
 #define SHORT_EXCUSE_US 10000000u
@@ -36,9 +37,11 @@ void guest_disk_has_failed(struct guest_run *run, uint32_t process)
 void guest_file_is_read(struct guest_run *run, uint32_t process, uint64_t file)
 {
     struct run *whole = run_of(run);
+    struct run_life *life = &exits_of(whole)->lives[process];
+    const uint64_t lost_us = sim_file_lost_us(run->sim, process, file);
 
-    for (const struct corruption *it = exits_of(whole)->lives[process].corruptions; it != NULL;
-         it = it->next) {
+    life->lost_us = lost_us > life->lost_us ? lost_us : life->lost_us;
+    for (const struct corruption *it = life->corruptions; it != NULL; it = it->next) {
         if (it->file == file && !it->awaits_power &&
             it->incarnation < sim_incarnation(run->sim, process)) {
             hurt(whole, process, true);

@@ -44,6 +44,7 @@ static void fail(struct run *run, const struct end *end, const char *verb, const
     put_how(end, &why);
     if (!sim_get_finding(run->sim, &(struct sim_finding){0})) {
         output_of(run)->cited = end->error.cited;
+        run_put_cause(end->error.former_words, output_of(run)->former_cause);
         exits_of(run)->advice = advice;
         exits_of(run)->crashed = end->crash != CRASH_NONE;
         exits_of(run)->frame = end->crash == CRASH_NONE
@@ -361,7 +362,9 @@ void run_take_life_event(struct run *run, const struct sim_event *event)
     struct run_life *life = &exits_of(run)->lives[process];
 
     if (event->at == SIM_AT_START) {
+        life->sound_us = life->now.has_served ? life->now.started_us : life->sound_us;
         memset(&life->now, 0, sizeof(life->now));
+        life->now.started_us = event->now_us;
         life->abandoned = false;
         output_of(run)->signalled.bits[process / 64] &= ~(1ull << process % 64);
         if (!guest_has_watchdog(run->face)) {

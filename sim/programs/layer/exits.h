@@ -15,7 +15,8 @@ struct life_ports {
 
 /* What the runner knows about the program of one process. */
 struct run_life {
-    struct {                       /* cleared at each start */
+    struct { /* cleared at each start */
+        uint64_t started_us;
         bool has_served;           /* see run_note_served */
         bool hurt;                 /* by a disk error or by corruption */
         bool corrupt;              /* by the latter */
@@ -36,6 +37,8 @@ struct run_life {
     bool watched;        /* the check for hangs has judged it */
     uint32_t error_line; /* the number of the entry in which it has explained its last end, or 0 */
     struct corruption *corruptions;
+    uint64_t lost_us;   /* when a file that it then read has last lost the data of a failed fsync */
+    uint64_t sound_us;  /* the start of the last earlier life in which it has served */
     struct {            /* its first failed start without an excuse since it has last served */
         uint64_t at_us; /* of the exit; 0: there is none */
         struct run_cited cited; /* its error */

@@ -94,6 +94,12 @@ static void life(struct run *run, const struct sim_event *event)
     }
 }
 
+static void first_fault(struct run *run)
+{
+    output_of(run)->calm_count = output_of(run)->count;
+    run_note_ports(run);
+}
+
 static bool review_process(struct run *run, const struct scn_line *line, uint32_t process)
 {
     run_watchdog_review(run, process);
@@ -115,7 +121,7 @@ static const struct run_hooks hooks = {
     .life = life,
     .wanted_impacts = jobs_wanted_impacts,
     .impact = jobs_take_impact,
-    .first_fault = run_note_ports,
+    .first_fault = first_fault,
     .stall = run_stall,
     .corruption = run_note_corruption,
     .power_loss = run_note_power_loss,

@@ -112,6 +112,15 @@ enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_v
  * apart from its numbers, form one group. */
 void guest_fail_by(struct guest_run *run, const char *check, uint32_t process, const char *cause,
                    struct span why);
+/* What the clients have seen of an outage. */
+struct guest_outage {
+    char cause[RUN_STORY_CAUSE_BYTES / 2]; /* for the title: clients get "no such table" */
+    char errors[RUN_STORY_TEXT_BYTES];     /* the commonest result from each server */
+    struct guest_set servers;              /* those whose commonest result is that of `cause` */
+    uint64_t served_us;                    /* when such a request has last succeeded */
+};
+/* Call this before `responsive` or OUTPUT_HANG_CHECK fails. */
+void guest_explain_outage(struct guest_run *run, const struct guest_outage *outage);
 /* Turn an error message into the `cause` of a story. */
 void run_put_cause(const char *words, char cause[RUN_STORY_CAUSE_BYTES]);
 

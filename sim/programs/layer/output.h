@@ -57,7 +57,11 @@ struct run_output {
     struct guest_set signalled;
     struct assertions *assertions; /* NULL until a program writes one */
     struct decisions *decisions;   /* NULL without an `agree` condition */
+    uint32_t calm_count;           /* the entries before the first fault; 0 until then */
+    struct map routine;            /* the shapes of their lines; see routine.c */
     /* Of the violated check, for the story: */
+    struct guest_outage outage;
+    char former_cause[RUN_STORY_CAUSE_BYTES];
     struct run_cited cited;
     char cause[RUN_STORY_CAUSE_BYTES], details[RUN_STORY_TEXT_BYTES];
     bool has_culprit; /* the process of the finding comes from guest_fail_by */
@@ -116,10 +120,22 @@ enum guest_truth output_reader_truth(const struct output_reader *reader,
 bool output_read_number(struct span rest, struct output_number *number);
 int output_compare_numbers(const struct output_number *one, const struct output_number *other);
 
+/* ---- routine.c ---- */
+/* Has a healthy program printed such a line before the first fault? */
+bool output_is_routine(const struct run *run, struct span line);
+struct output_repeat {
+    uint32_t number, count; /* the last such entry, from 1; 0 if there is none */
+    struct guest_set printers;
+};
+/* The gravest line that `server`, or with SIM_NONE any server, has kept printing throughout the
+ * last recovery time. The service has last worked at `served_us`. */
+struct output_repeat output_find_repeat(const struct run *run, uint32_t server, uint64_t served_us);
+
 /* ---- error.c ---- */
 struct output_error {
     struct run_cited cited;
-    char words[RUN_STORY_TEXT_BYTES]; /* empty if the program has given no reason */
+    char words[RUN_STORY_TEXT_BYTES];        /* empty if the program has given no reason */
+    char former_words[RUN_STORY_TEXT_BYTES]; /* the same if routine lines count too */
 };
 /* Why does a process of the program end now? `symptom` is that of its crash, or empty. */
 void output_find_error(const struct run *run, uint32_t process, struct span symptom, bool crashed,
@@ -135,6 +151,8 @@ const struct sim_unsupported *output_find_named(const struct run *run, uint32_t 
  * If `id` is not empty, they end soon after its last mention. */
 void output_quote(const struct run *run, struct run_cited cited, const struct guest_set *who,
                   struct span id, struct run_story *story);
+void output_quote_repeat(const struct run *run, const struct output_repeat *repeat,
+                         struct run_story *story);
 /* Set the first error of the story, which must have its faults. */
 void output_quote_first_error(const struct run *run, uint32_t process, struct run_story *story);
 

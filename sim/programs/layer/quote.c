@@ -92,11 +92,26 @@ static uint32_t find_end(const struct run *run, const struct guest_set *who, str
     return end == 0 ? output_of(run)->count : end;
 }
 
+static void choose_last_line(const struct run *run, struct choice *choice, uint32_t process)
+{
+    for (uint32_t number = output_of(run)->count; number > 0; number--) {
+        const struct output_entry *entry = &output_of(run)->entries[number - 1];
+
+        if (entry->process == process && is_printed(entry) && entry->at_us <= choice->until_us) {
+            (void)choose(run, choice, number, true);
+            return;
+        }
+    }
+}
+
 static void choose_neighbours(const struct run *run, struct choice *choice)
 {
     const struct choice cited = *choice;
     const uint32_t last = cited.lines[cited.count - 1];
 
+    if (exits_of(run)->advice != NULL) { /* the finding is about an exit */
+        choose_last_line(run, choice, output_of(run)->entries[last - 1].process);
+    }
     choose_near(run, choice, output_of(run)->entries[last - 1].process, last, 1, LINES_AFTER);
     for (uint32_t i = cited.count; i > 0; i--) {
         const uint32_t number = cited.lines[i - 1];
@@ -171,6 +186,13 @@ void output_quote(const struct run *run, struct run_cited cited, const struct gu
     }
 }
 
+void output_quote_repeat(const struct run *run, const struct output_repeat *repeat,
+                         struct run_story *story)
+{
+    put_line(run, repeat->number, true, &story->repeated);
+    story->repeated.repeats = repeat->count - 1;
+}
+
 /* ---- the first error ---- */
 
 /* The first one in this period that the program has not printed before it; 0 if there is none. */
@@ -186,7 +208,8 @@ static uint32_t find_new_error(const struct run *run, uint32_t process, uint64_t
         uint32_t at = 0;
 
         if (entry->process != process || !is_printed(entry) || symptom_is_heading(entry->text) ||
-            symptom_rank(entry->text, span_text("")) < RANK_ERROR) {
+            symptom_rank(entry->text, span_text("")) < RANK_ERROR ||
+            output_is_routine(run, entry->text)) {
             continue;
         }
         while (at < count && !symptom_repeats(usual[at], entry->text)) {

@@ -4,9 +4,9 @@
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/faults/runner_log.h"
+#include "sim/world/loss.h"
 
-#define TWINS_LISTED   4u
-#define CLOCK_AFTER_US 10000000u /* for so long, a lease may still reflect a fault of its clock */
+#define TWINS_LISTED 4u
 
 const struct run_unusual run_unusual_faults[] = {
     {"freeze-clock", "a stopped monotonic clock"},
@@ -309,27 +309,58 @@ static void tell_twins(const struct run *run, struct run_story *story)
     }
 }
 
-/* The bit of the fault in story->unusual, or 0. Terrarium's own server tolerates all of them. */
-static uint32_t unusual_bit(const struct choice *choice, const struct run_fault *fault)
-{
-    const struct scn_verb *verb = fault->verb;
-    const char *kind = verb == NULL ? NULL : verb->kind != NULL ? verb->kind : verb->wider_kinds[0];
+/* ---- those that many systems exclude ---- */
 
-    if (kind == NULL || !may_be_cause(choice, fault) ||
-        (choice->run->scenario->guest->maker != NULL && !choice->run->has_program)) {
-        return 0;
+/* Has this power loss taken what the failed or ignored fsyncs had left in the cache? */
+static bool completes_loss(const struct run_fault *power, const struct run_fault *sync)
+{
+    for (const struct run_loss *loss = power->losses; loss != NULL; loss = loss->next) {
+        if (guest_set_has(&sync->hit, loss->process) &&
+            run_line_contains(loss->words, span_text(LOSS_OF_FAILED_SYNC), &(struct span){0}) ==
+                (sync->verb->fault == SCN_FAIL_FSYNC)) {
+            return true;
+        }
     }
-    if (verb->area == SCN_AREA_CLOCK &&
-        ((choice->blamed != SIM_NONE && !hits_blamed(choice, fault)) ||
-         (fault->for_us > 0 && fault->at_us + fault->for_us + CLOCK_AFTER_US < choice->since_us))) {
-        return 0;
+    return false;
+}
+
+bool run_has_destroyed(const struct run *run, uint32_t index, uint64_t until_us)
+{
+    const struct choice choice = {run, .at_us = until_us};
+    const struct run_fault *fault = run_fault_at(run, index);
+
+    if (fault->verb == NULL || !fault->verb->destroys_data || !had_effect(&choice, fault)) {
+        return false;
     }
+    for (uint32_t i = index + 1;
+         i < run_fault_count(run) && run_fault_at(run, i)->at_us <= until_us; i++) {
+        if (completes_loss(run_fault_at(run, i), fault)) {
+            return true;
+        }
+    }
+    return fault->verb->area == SCN_AREA_FILES;
+}
+
+uint32_t run_unusual_bit(const char *kind)
+{
     for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
         if (strcmp(run_unusual_faults[i].kind, kind) == 0) {
             return 1u << i;
         }
     }
     return 0;
+}
+
+/* One run cannot show that a clock fault has mattered. Terrarium's server tolerates all kinds. */
+static uint32_t unusual_bit(const struct choice *choice, uint32_t index)
+{
+    const struct scn_verb *verb = run_fault_at(choice->run, index)->verb;
+
+    if ((choice->run->scenario->guest->maker != NULL && !choice->run->has_program) ||
+        !run_has_destroyed(choice->run, index, choice->since_us)) {
+        return 0;
+    }
+    return run_unusual_bit(verb->kind != NULL ? verb->kind : verb->wider_kinds[0]);
 }
 
 static void sort_by_time(struct run_story *story)
@@ -354,7 +385,7 @@ void run_tell_causes(const struct run *run, uint32_t blamed, struct run_story *s
     choice.room = RUN_STORY_FAULTS - story->fault_count;
     for (uint32_t i = 0; i < run_fault_count(run); i++) {
         count += had_effect(&choice, run_fault_at(run, i)) ? 1 : 0;
-        story->unusual |= unusual_bit(&choice, run_fault_at(run, i));
+        story->unusual |= unusual_bit(&choice, i);
     }
     if (count <= choice.room) {
         choose_last(&choice, had_effect, count);

@@ -2,7 +2,6 @@
 
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_clues.h"
-#include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/faults/runner_log.h"
 #include "sim/runner/review/runner_causes.h"
 #include "sim/runner/runner_hooks.h"
@@ -19,17 +18,11 @@ static bool has_verb(const struct scenario *scenario, const char *name)
     return false;
 }
 
-/* The last fault of this kind before the failure, or with SCN_END, the last that destroys data. */
-static const struct run_fault *last_fault(const struct run *run, const struct run_story *story,
-                                          enum scn_fault kind)
+/* The last fault of a line that has destroyed data before the failure. */
+static const struct run_fault *last_loss(const struct run *run, const struct run_story *story)
 {
     for (uint32_t i = run_fault_count(run); i-- > 0;) {
-        const struct scn_line *line = run_fault_at(run, i)->line;
-        const struct scn_verb *verb = line == NULL ? NULL : line->action->fault;
-
-        if (verb != NULL && run_fault_at(run, i)->at_us <= story->at_us &&
-            run_is_met(run, line->number, 0) &&
-            (kind == SCN_END ? verb->destroys_data : verb->fault == kind)) {
+        if (run_fault_at(run, i)->line != NULL && run_has_destroyed(run, i, story->at_us)) {
             return run_fault_at(run, i);
         }
     }
@@ -48,7 +41,7 @@ static const char *blame_check(const struct run *run, const struct run_found *fo
                                const struct run_story *story, struct text *advice)
 {
     const struct scenario *scenario = run->scenario;
-    const struct run_fault *loss = last_fault(run, story, SCN_END);
+    const struct run_fault *loss = last_loss(run, story);
 
     if (strcmp(found->check, RUN_CHECKER) == 0) {
         return "";
@@ -60,13 +53,6 @@ static const char *blame_check(const struct run *run, const struct run_found *fo
                     "excuses that for a minority, and `allow-fork` for the whole ensemble",
                     loss->line->number);
         return RUN_BLAME_SCENARIO;
-    }
-    if (strcmp(found->check, "responsive") == 0) {
-        text_str(advice, RUN_ADVICE_RECOVERY);
-    } else if (loss != NULL && scenario->guest->maker == NULL) {
-        text_format(advice,
-                    "`%s` destroys data; leave it out unless the servers claim to survive that",
-                    loss->line->action->fault->name);
     }
     return found->process != SIM_NONE && run->processes[found->process].client &&
                    scenario->guest->service == NULL && scenario->guest->maker == NULL
@@ -111,6 +97,36 @@ static uint32_t last_to_return(const struct run *run)
     return server;
 }
 
+/* A server that has run since the write may never have got it. Then suspect the only one whose
+ * files have lost something, or else the one that has acknowledged the write and crashed. */
+static uint32_t loser_of_write(const struct run *run, const struct run_story *story,
+                               uint32_t reader)
+{
+    const struct run_story_conflict *write = &story->conflicts[story->conflict_count - 2];
+    const uint32_t writer = sim_find(run->sim, span_text(write->server));
+    struct guest_set losers = {0};
+    bool writer_crashed = false;
+
+    if (reader != SIM_NONE && run->processes[reader].started_us > write->from_us) {
+        return reader;
+    }
+    for (uint32_t i = 0; i < run_fault_count(run); i++) {
+        const struct run_fault *fault = run_fault_at(run, i);
+
+        if (fault->at_us < write->from_us || fault->at_us > story->at_us || fault->verb == NULL) {
+            continue;
+        }
+        for (const struct run_loss *loss = fault->losses; loss != NULL; loss = loss->next) {
+            guest_set_add(&losers, loss->process < run->server_count ? loss->process : SIM_NONE);
+        }
+        writer_crashed |= fault->verb->fault == SCN_CRASH && guest_set_has(&fault->hit, writer);
+    }
+    if (guest_set_count(&losers) == 1) {
+        return guest_set_next(&losers, 0);
+    }
+    return writer_crashed ? writer : reader;
+}
+
 static uint32_t tell_suspect(const struct run *run, const struct run_found *found,
                              struct run_story *story)
 {
@@ -118,6 +134,9 @@ static uint32_t tell_suspect(const struct run *run, const struct run_found *foun
     struct text text;
 
     run_tell_clues(run, found->check, story, &process);
+    if (strcmp(story->kind, RUN_LOST_WRITE) == 0 && story->conflict_count >= 2) {
+        process = loser_of_write(run, story, process);
+    }
     story->since_us = found->at_us;
     if (run->hooks != NULL) {
         run->hooks->suspect(run, found, &process, &story->since_us);
