@@ -259,7 +259,7 @@ static enum err apply_set_data(struct apply *apply, const struct txn_set_data *s
         return ERR_OK;
     }
     prefetch_bytes(node_data(node).at, node->data_len);
-    text_crc = tree_text_crc(tree, node, set->path, set->data.span);
+    text_crc = tree_text_crc(tree, node, set->path, set->data);
     change.bytes = (int64_t)set->data.span.len - (int64_t)node->data_len;
     err = tree_replace_data(tree, node, set->data);
     if (err != ERR_OK) {

@@ -113,6 +113,8 @@ int64_t node_ttl_of_owner(int64_t owner)
 /* Block sizes are rounded up to this, so that inline data can use the allocator's padding. */
 #define NODE_GRAIN 8u
 
+#define NODE_DATA_FLAGS ((uint32_t)(NODE_DATA_NULL | NODE_DATA_APART | NODE_SHARED))
+
 static size_t node_lead_size(uint8_t flags)
 {
     return (flags & NODE_LINKED) != 0 ? sizeof(struct node_lead) : 0;
@@ -160,14 +162,21 @@ static uint8_t *node_area(struct node *node)
     return node->tail + (name.at - node->tail) + name.len;
 }
 
+static void node_release_data(struct mem *mem, const struct node *node)
+{
+    if ((node->flags & NODE_DATA_APART) != 0) {
+        mem_put(mem, (void *)(uintptr_t)node_data(node).at, node->data_len);
+    } else if ((node->flags & NODE_SHARED) != 0) {
+        shared_txn_release(node_shared(node));
+    }
+}
+
 void node_free(struct mem *mem, struct node *node)
 {
     size_t lead = node_lead_size(node->flags);
     size_t size = lead + node_name_end(node_name(node).len) + node->room;
 
-    if ((node->flags & NODE_DATA_APART) != 0) {
-        mem_put(mem, (void *)(uintptr_t)node_data(node).at, node->data_len);
-    }
+    node_release_data(mem, node);
     mem_put(mem, node->more, sizeof(*node->more));
     mem_put(mem, (uint8_t *)(void *)node - lead, size);
 }
@@ -201,8 +210,11 @@ static enum err node_set_rest(struct mem *mem, struct node *node, const struct s
     return ERR_OK;
 }
 
-enum err node_room_for(struct mem *mem, const struct node *node, size_t len, uint8_t **fresh)
+enum err node_room_for(struct mem *mem, const struct node *node, struct txn_data data,
+                       uint8_t **fresh)
 {
+    size_t len = data.shared != NULL ? 0 : data.span.len;
+
     *fresh = NULL;
     if (len <= node->room || ((node->flags & NODE_DATA_APART) != 0 && len == node->data_len)) {
         return ERR_OK;
@@ -211,10 +223,22 @@ enum err node_room_for(struct mem *mem, const struct node *node, size_t len, uin
     return *fresh == NULL ? ERR_MEMORY : ERR_OK;
 }
 
-void node_set_data(struct mem *mem, struct node *node, struct txn_data data, uint8_t *fresh)
+static void node_share_data(struct mem *mem, struct node *node, struct shared_txn *shared)
+{
+    void *pointer = shared;
+
+    shared_txn_hold(shared);
+    node_release_data(mem, node);
+    memcpy(node_area(node), &pointer, sizeof(pointer));
+    node->data_len = (uint32_t)shared->value.len;
+    node->flags = (uint8_t)((node->flags & ~NODE_DATA_FLAGS) | NODE_SHARED);
+}
+
+static void node_copy_data(struct mem *mem, struct node *node, struct txn_data data, uint8_t *fresh)
 {
     uint8_t *area = node_area(node);
-    uint32_t flags = node->flags & ~(uint32_t)(NODE_DATA_NULL | NODE_DATA_APART);
+    uint32_t flags = node->flags & ~NODE_DATA_FLAGS;
+    struct shared_txn *shared = (node->flags & NODE_SHARED) != 0 ? node_shared(node) : NULL;
     uint8_t *apart = NULL;
     uint8_t *into = area;
 
@@ -235,8 +259,21 @@ void node_set_data(struct mem *mem, struct node *node, struct txn_data data, uin
     if (apart != into) {
         mem_put(mem, apart, node->data_len);
     }
+    if (shared != NULL) {
+        shared_txn_release(shared);
+    }
     node->data_len = (uint32_t)data.span.len;
     node->flags = (uint8_t)(flags | (data.is_null ? NODE_DATA_NULL : 0u));
+}
+
+void node_set_data(struct mem *mem, struct node *node, struct txn_data data, uint8_t *fresh)
+{
+    if (data.shared != NULL) {
+        ENSURE(fresh == NULL);
+        node_share_data(mem, node, data.shared);
+    } else {
+        node_copy_data(mem, node, data, fresh);
+    }
 }
 
 struct node *node_make(const struct tree *tree, const struct tree_new_node *new_node)
@@ -244,8 +281,8 @@ struct node *node_make(const struct tree *tree, const struct tree_new_node *new_
     const struct stat_stored *stat = &new_node->stat;
     enum node_kind kind = node_kind_of_owner(stat->ephemeral_owner, tree->options.extended_types,
                                              tree->options.emulate_353);
-    uint8_t flags = (uint8_t)((uint32_t)kind | (kind != NODE_PERSISTENT ? NODE_LINKED : 0) |
-                              (path_undigested(new_node->path) ? NODE_UNDIGESTED : 0));
+    uint8_t flags =
+        (uint8_t)((uint32_t)kind | (path_undigested(new_node->path) ? NODE_UNDIGESTED : 0));
     size_t lead = node_lead_size(flags);
     size_t name_end = node_name_end(new_node->name.len);
     uint8_t room = node_room(name_end, new_node->data.span.len);
@@ -275,7 +312,7 @@ struct node *node_make(const struct tree *tree, const struct tree_new_node *new_
         head->owner = stat->ephemeral_owner;
     }
     if (node_set_rest(tree->mem, node, stat) != ERR_OK ||
-        node_room_for(tree->mem, node, new_node->data.span.len, &fresh) != ERR_OK) {
+        node_room_for(tree->mem, node, new_node->data, &fresh) != ERR_OK) {
         node_free(tree->mem, node);
         return NULL;
     }

@@ -20,6 +20,7 @@
 #include "base/list.h"
 #include "base/span.h"
 #include "tree/acl.h"
+#include "tree/shared.h"
 #include "tree/stat.h"
 
 #include <string.h>
@@ -35,10 +36,11 @@ enum node_kind {
 #define NODE_TTL_MAX         0xffffffffffll /* ms, 40 bits */
 
 enum node_flag {
-    NODE_KIND_MASK = 3,   /* enum node_kind */
-    NODE_DATA_NULL = 4,   /* data is null, not empty */
-    NODE_UNDIGESTED = 8,  /* below /zookeeper/ */
-    NODE_LINKED = 16,     /* not NODE_PERSISTENT: a struct node_lead precedes the node */
+    NODE_KIND_MASK = 3,  /* enum node_kind */
+    NODE_LINKED = 3,     /* any kind but NODE_PERSISTENT: a struct node_lead precedes the node */
+    NODE_DATA_NULL = 4,  /* data is null, not empty */
+    NODE_UNDIGESTED = 8, /* below /zookeeper/ */
+    NODE_SHARED = 16, /* data is in a struct shared_txn, and a pointer to that follows the name */
     NODE_DATA_APART = 32, /* data is in a separate block, and a pointer to it follows the name */
     NODE_LISTED = 64,     /* equals its parent's NODE_LISTS unless a listing still needs its name */
     NODE_LISTS = 128      /* flipped by each listing of its children (listing.c) */
@@ -96,6 +98,15 @@ static inline struct span node_name(const struct node *node)
     }
     return span_make(node->tail, len);
 }
+/* Only for a node with NODE_SHARED. */
+static inline struct shared_txn *node_shared(const struct node *node)
+{
+    struct span name = node_name(node);
+    void *shared;
+
+    memcpy(&shared, name.at + name.len, sizeof(shared));
+    return shared;
+}
 /* Valid until the next change of the node. */
 static inline struct span node_data(const struct node *node)
 {
@@ -105,6 +116,8 @@ static inline struct span node_data(const struct node *node)
 
     if ((node->flags & NODE_DATA_APART) != 0) {
         memcpy(&data, area, sizeof(data));
+    } else if ((node->flags & NODE_SHARED) != 0) {
+        data = node_shared(node)->value.at;
     }
     return span_make(data, node->data_len);
 }

@@ -96,7 +96,7 @@ enum err tree_replace_data(struct tree *tree, struct node *node, struct txn_data
 void tree_update_text(struct tree *tree, struct node *node, struct span path);
 /* The same in two halves, of which the first can precede the change. */
 uint32_t tree_text_crc(const struct tree *tree, const struct node *node, struct span path,
-                       struct span data);
+                       struct txn_data data);
 void tree_set_text_crc(struct tree *tree, struct node *node, uint32_t text_crc);
 /* Call these two around a change of the node's stat alone; `was` is needed for the digest. */
 void tree_stat_begin(struct tree *tree, struct node *node, struct stat_stored *was);
@@ -134,9 +134,10 @@ struct node *node_make(const struct tree *tree, const struct tree_new_node *new_
 void node_free(struct mem *mem, struct node *node);
 /* Allocate node->more if it is missing. Errors: ERR_MEMORY. */
 enum err node_need_more(struct mem *mem, struct node *node);
-/* Allocate the block that node_set_data needs for `len` bytes; *fresh is NULL if the existing space
- * fits. Errors: ERR_MEMORY. */
-enum err node_room_for(struct mem *mem, const struct node *node, size_t len, uint8_t **fresh);
+/* Allocate the block that node_set_data needs for `data`; *fresh is NULL if the existing space
+ * fits, or if the data is shared. Errors: ERR_MEMORY. */
+enum err node_room_for(struct mem *mem, const struct node *node, struct txn_data data,
+                       uint8_t **fresh);
 void node_set_data(struct mem *mem, struct node *node, struct txn_data data, uint8_t *fresh);
 
 /* -- quota.c: keeps the usage nodes up to date -- */

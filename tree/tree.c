@@ -85,9 +85,12 @@ void tree_stat_end(struct tree *tree, struct node *node, const struct stat_store
 }
 
 uint32_t tree_text_crc(const struct tree *tree, const struct node *node, struct span path,
-                       struct span data)
+                       struct txn_data data)
 {
-    return tree_is_digested(tree, node) ? digest_text(path, data) : 0;
+    if (data.shared != NULL && data.shared->has_crc) {
+        return data.shared->text_crc;
+    }
+    return tree_is_digested(tree, node) ? digest_text(path, data.span) : 0;
 }
 
 void tree_set_text_crc(struct tree *tree, struct node *node, uint32_t text_crc)
@@ -102,7 +105,9 @@ void tree_set_text_crc(struct tree *tree, struct node *node, uint32_t text_crc)
 
 void tree_update_text(struct tree *tree, struct node *node, struct span path)
 {
-    tree_set_text_crc(tree, node, tree_text_crc(tree, node, path, node_data(node)));
+    struct txn_data data = {.span = node_data(node)};
+
+    tree_set_text_crc(tree, node, tree_text_crc(tree, node, path, data));
 }
 
 /* Link the node into the list of its owner or its kind. */
@@ -165,7 +170,7 @@ enum err tree_add_node(struct tree *tree, const struct tree_new_node *new_node, 
         tree_link_child(new_node->parent, node);
     }
     tree->data_bytes += new_node->path.len + node->data_len;
-    tree_update_text(tree, node, new_node->path);
+    tree_set_text_crc(tree, node, tree_text_crc(tree, node, new_node->path, new_node->data));
     if (quota_is_limits(tree, node)) {
         tree->quota_count++;
     }
@@ -238,7 +243,7 @@ enum err tree_replace_data(struct tree *tree, struct node *node, struct txn_data
     size_t len_before = node->data_len;
     uint8_t *fresh;
 
-    if (node_room_for(tree->mem, node, data.span.len, &fresh) != ERR_OK) {
+    if (node_room_for(tree->mem, node, data, &fresh) != ERR_OK) {
         return ERR_MEMORY;
     }
     tree_before_change(tree, node);

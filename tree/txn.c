@@ -41,7 +41,7 @@ static struct span txn_read_path(struct reader *in)
 
 static struct txn_data txn_read_data(struct reader *in)
 {
-    struct txn_data data;
+    struct txn_data data = {.shared = NULL};
 
     data.span = reader_buffer(in, &data.is_null);
     return data;

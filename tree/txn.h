@@ -28,6 +28,7 @@ struct txn_header {
 struct txn_data {
     struct span span;
     bool is_null;
+    struct shared_txn *shared; /* NULL, or memory with the same bytes that a node may keep */
 };
 
 /* Types create, create2, createContainer, createTTL. */

@@ -108,6 +108,7 @@ static bool server_make_store(struct server *server)
     options.image.no_zxid = !config->serialize_last_zxid || config->compat == CONFIG_COMPAT_38;
     history_init(&server->history, server->mem, (uint32_t)config->commit_log_count,
                  budget_history(config));
+    server->history.undigested = !config->digest_enabled;
     server->store = store_make(server->mem, &options, &server->tree, &server->history);
     return server->store != NULL;
 }

@@ -363,6 +363,7 @@ static bool server_apply_txn(struct server *server, struct fx *fx, const struct 
 
     ENSURE(err == ERR_OK);                         /* validated before it entered the history */
     ENSURE(entry->zxid > tree_zxid(server->tree)); /* each transaction is applied once, in order */
+    history_share(entry, txn);
     if (tree_apply(server->tree, txn, &server->result) != ERR_OK) {
         server_halt_out_of_memory(fx);
         return false;

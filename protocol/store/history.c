@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/prefetch.h"
 #include "base/splice.h"
+#include "tree/shared.h"
 #include "tree/txn.h"
 
 #define BLOCK_BYTES_MAX 65536u
@@ -11,9 +12,10 @@
 #define TRIM_AHEAD      8u /* old txns have left the caches, so history_trim fetches them early */
 
 /* Txns come and go in order, and are walked in order. So they lie side by side in blocks. A txn
- * that can be borrowed has a block of its own. */
+ * that can be borrowed has a block of its own, which the tree can share. */
 struct history_block {
     struct history_block *next_dead;
+    struct shared_txn *shared; /* NULL, or the memory that the block lies in */
     size_t len, room;
     uint64_t count; /* of its txns that are in the history, and of loans */
     uint8_t at[];
@@ -54,7 +56,11 @@ void history_begin_step(struct history *history)
         struct history_block *block = history->dead;
 
         history->dead = block->next_dead;
-        mem_put(history->mem, block, sizeof(*block) + block->room);
+        if (block->shared != NULL) {
+            shared_txn_release(block->shared);
+        } else {
+            mem_put(history->mem, block, sizeof(*block) + block->room);
+        }
     }
 }
 
@@ -86,6 +92,23 @@ static void history_retire(struct history *history, struct history_txn *txn)
     history_release(history, txn->block);
 }
 
+static struct history_block *history_make_block(struct history *history, size_t room, bool alone)
+{
+    struct shared_txn *shared = NULL;
+    struct history_block *block;
+
+    if (alone) {
+        shared = shared_txn_make(history->mem, sizeof(*block) + room);
+        block = shared == NULL ? NULL : (struct history_block *)(void *)shared->at;
+    } else {
+        block = mem_get(history->mem, sizeof(*block) + room);
+    }
+    if (block != NULL) {
+        *block = (struct history_block){.shared = shared, .room = room};
+    }
+    return block;
+}
+
 /* Memory for a txn of `len` bytes; NULL if there is none. */
 static struct history_txn *history_allocate(struct history *history, size_t len)
 {
@@ -100,11 +123,10 @@ static struct history_txn *history_allocate(struct history *history, size_t len)
         size_t room = part < BLOCK_BYTES_MAX ? (size_t)part : BLOCK_BYTES_MAX - sizeof(*block);
 
         room = !alone && room / BLOCK_PARTS > size ? room : size;
-        block = mem_get(history->mem, sizeof(*block) + room);
+        block = history_make_block(history, room, alone);
         if (block == NULL) {
             return NULL;
         }
-        *block = (struct history_block){.room = room};
         history->filling = alone ? history->filling : block;
     }
     txn = (struct history_txn *)(void *)(block->at + block->len);
@@ -168,6 +190,9 @@ enum err history_push(struct history *history, struct span bytes, struct history
     prefetch_copy(copy, bytes.at, bytes.len);
     head.bytes = span_make(copy, bytes.len);
     head.hash = history->unhashed ? 0 : hash_bytes(head.bytes, 0);
+    if (head.block->shared != NULL) {
+        shared_txn_seal(head.block->shared, head.bytes, !history->undigested);
+    }
     *made = head;
     *place = made;
     history->bytes += bytes.len;
@@ -195,6 +220,14 @@ void history_borrow(struct span bytes)
 void history_give_back(struct history *history, struct span bytes)
 {
     history_release(history, history_block_of(bytes));
+}
+
+void history_share(const struct history_txn *entry, struct txn *txn)
+{
+    ENSURE(txn->header.zxid == entry->zxid);
+    if (entry->bytes.len >= SPLICE_LEAST_BYTES) {
+        shared_txn_attach(entry->block->shared, txn);
+    }
 }
 
 enum err history_commit(struct history *history, int64_t zxid, struct history_txn **txn)

@@ -11,6 +11,7 @@
  * Lifetime. A txn never moves. What is trimmed or reset stays readable until history_begin_step,
  * which the owner calls at the start of every step: so effects of the current step may point to it.
  * A large txn can be borrowed for longer, so the log and the queues of learners need no copy.
+ * The tree can keep its value for good (history_share).
  *
  * Sequence numbers. Every txn has one that counts pushes; it does not change when the front is
  * trimmed, so it can be used as a cursor. After history_cut or history_reset numbers at the end are
@@ -27,6 +28,8 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+
+struct txn;
 
 /* zxid = epoch << 32 | counter. (epoch, 0) names the epoch and is no txn, with one exception:
  * Apache's standalone server simply counts on, from 0xffffffff to 0x100000000. */
@@ -83,6 +86,7 @@ struct history {
     struct history_block *dead;    /* freed by history_begin_step */
     bool unhashed;                 /* nobody reads the hashes in trace events, so they are 0 */
     bool untraced;                 /* nobody reads the trace events of single txns at all */
+    bool undigested;               /* the tree has no digest, so it needs no checksums of values */
 };
 
 /* Empty, at zxid 0. keep_count: Apache's commitLogCount (500 and up). keep_bytes: UINT64_MAX for no
@@ -110,6 +114,9 @@ enum err history_push(struct history *history, struct span bytes, struct history
 void history_borrow(struct span bytes);
 /* End a loan, at the latest before history_drop. The bytes stay readable until the next step. */
 void history_give_back(struct history *history, struct span bytes);
+/* Let tree_apply keep a large value of `txn`, the decoded `entry`, instead of copying it. The tree
+ * may outlive the history, but not its `mem`. */
+void history_share(const struct history_txn *entry, struct txn *txn);
 
 /* Move the commit mark over the first pending txn, which must have this zxid.
  *

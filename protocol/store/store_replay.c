@@ -175,6 +175,7 @@ static bool replay_apply(struct store *store, struct fx *fx, const struct log_re
     }
     err = history_push(store->history, record->txn, &held);
     if (err == ERR_OK) {
+        history_share(held, &txn);
         err = tree_apply(tree, &txn, &job->result);
     }
     if (err == ERR_OK) {
