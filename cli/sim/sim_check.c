@@ -353,6 +353,19 @@ static int check_services(struct check_run *run)
     return result;
 }
 
+/* A blank file or an empty list has no format to recognise. */
+static bool is_empty(struct span text)
+{
+    static const char filler[] = " \t\r\n[]()\xef\xbb\xbf\xff\xfe"; /* its 0 covers UTF-16 */
+
+    for (size_t at = 0; at < text.len; at++) {
+        if (memchr(filler, text.at[at], sizeof(filler)) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static int check_files(struct check_run *run)
 {
     bool services = false;
@@ -362,6 +375,10 @@ static int check_files(struct check_run *run)
             return CLI_USAGE;
         }
         services = services || cli_is_service_history(check_span(run, i));
+    }
+    if (run->count == 1 && is_empty(check_span(run, 0))) {
+        cli_error(run->files[0], "nothing was checked: the history has no operations");
+        return CLI_USAGE;
     }
     return services ? check_services(run) : check_zookeeper(run);
 }

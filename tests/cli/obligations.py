@@ -28,7 +28,7 @@ OPEN = [
     ('no-impact', 'at +1s break c1 <-> s2 !; at +1s'),
     ('no-impact', 'link lose=1ppm !; fuzz seeds=1..1; run 1s'),
     ('no-impact', 'disk keep=50% !; at +1s'),
-    ('no-duration', 'at +1s crash s2 for 0s !; at +1s'),
+    ('no-duration', 'at +1s pause s2 for 0s !; at +1s'),
     ('ends-at-fault', 'at +1s crash L !; at +1ms end; finally expect c1 is up'),
     ('not-reached', 'within 1s await s1 is down !;     crash L; at +1s'),
     ('not-reached', 'when s1 is down !; at end by 1s; within 1s expect leader ready'),

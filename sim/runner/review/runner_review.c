@@ -100,7 +100,8 @@ static void review_action(struct run *run, const struct scn_line *line, struct t
                           : "this operation could leave its client",
                       why);
         report(run, line, 0, "ends-at-fault", why);
-    } else if (fault != NULL && line->action->for_no_time) {
+    } else if (fault != NULL && line->action->for_no_time && fault->fault != SCN_CRASH &&
+               fault->fault != SCN_STOP) { /* those still end the process */
         text_str(why, "`for 0s` ends the fault as it begins; give it a duration, such as 1us");
         report(run, line, 0, "no-duration", why);
     } else if (!met) {
