@@ -6,7 +6,13 @@
 
 typedef unsigned long long llu;
 
-static void print_lines(FILE *out, const struct run_story_line *lines, uint32_t count, bool faults)
+static void print_time(FILE *out, const struct run_story_line *line)
+{
+    fprintf(out, " %c%4llu.%06llu  ", line->cited ? '>' : ' ', (llu)(line->at_us / 1000000),
+            (llu)(line->at_us % 1000000));
+}
+
+static void print_lines(FILE *out, const struct run_story_line *lines, uint32_t count)
 {
     int width = 2;
 
@@ -14,16 +20,9 @@ static void print_lines(FILE *out, const struct run_story_line *lines, uint32_t 
         width = (int)strlen(lines[i].process) > width ? (int)strlen(lines[i].process) : width;
     }
     for (uint32_t i = 0; i < count; i++) {
-        const char *effect = faults ? strstr(lines[i].text, RUN_STORY_EFFECT) : NULL;
-
-        fprintf(out, " %c%4llu.%06llu  %-*s  %.*s", lines[i].cited ? '>' : ' ',
-                (llu)(lines[i].at_us / 1000000), (llu)(lines[i].at_us % 1000000), width,
-                lines[i].process[0] == 0 ? "--" : lines[i].process,
-                effect == NULL ? (int)strlen(lines[i].text) : (int)(effect - lines[i].text),
+        print_time(out, &lines[i]);
+        fprintf(out, "%-*s  %s", width, lines[i].process[0] == 0 ? "--" : lines[i].process,
                 lines[i].text);
-        if (effect != NULL) {
-            fprintf(out, "\n%*s%s", width + 19, "", effect + strlen(RUN_STORY_EFFECT));
-        }
         if (lines[i].repeats > 0) {
             fprintf(out, "  [%u times]", lines[i].repeats + 1);
         }
@@ -53,6 +52,24 @@ static void print_conflicts(FILE *out, const struct run_story *story)
     }
 }
 
+static void print_fault(FILE *out, const struct run_story *story, uint32_t index)
+{
+    const struct run_story_line *fault = &story->faults[index];
+    const char *effect = strstr(fault->text, RUN_STORY_EFFECT);
+
+    print_time(out, fault);
+    if (story->plain_faults[index][0] != 0) {
+        fprintf(out, "%s\n", story->plain_faults[index]);
+    } else {
+        fprintf(out, "%s%s%.*s\n", fault->process, fault->process[0] == 0 ? "" : "  ",
+                effect == NULL ? (int)strlen(fault->text) : (int)(effect - fault->text),
+                fault->text);
+    }
+    if (effect != NULL) {
+        fprintf(out, "%17son the disk: %s\n", "", effect + strlen(RUN_STORY_EFFECT));
+    }
+}
+
 static void print_faults(FILE *out, const struct run_story *story)
 {
     const uint32_t count = story->earlier_faults + story->fault_count;
@@ -64,12 +81,14 @@ static void print_faults(FILE *out, const struct run_story *story)
     }
     for (uint32_t i = 0; i < story->fault_count; i++) {
         if (story->faults[i].cited) {
-            fprintf(out, " (> hit %s)", story->process);
+            fprintf(out, " (> marks those that hit %s)", story->process);
             break;
         }
     }
     fputc('\n', out);
-    print_lines(out, story->faults, story->fault_count, true);
+    for (uint32_t i = 0; i < story->fault_count; i++) {
+        print_fault(out, story, i);
+    }
 }
 
 /* A timeline shows the faults, but not what they have lost. */
@@ -80,7 +99,7 @@ static void print_power_losses(FILE *out, const struct run_story *story)
     for (uint32_t i = 0; i < story->fault_count; i++) {
         if (strstr(story->faults[i].text, RUN_STORY_EFFECT) != NULL) {
             fputs(heading, out);
-            print_lines(out, &story->faults[i], 1, true);
+            print_fault(out, story, i);
             heading = "";
         }
     }
@@ -98,7 +117,7 @@ static void print_first_error(FILE *out, const struct run_story *story)
     }
     if (error->text[0] != 0) {
         fputs("  first error:\n", out);
-        print_lines(out, error, 1, false);
+        print_lines(out, error, 1);
     }
 }
 
@@ -144,7 +163,7 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
         fprintf(out, "  servers: %s\n", story->states);
     }
     if (story->errors[0] != 0) {
-        fprintf(out, "  commonest results in the recovery time: %s\n", story->errors);
+        fprintf(out, "  clients: %s\n", story->errors);
     }
     if ((parts & CLI_STORY_FAULTS) != 0) {
         print_conflicts(out, story);
@@ -154,22 +173,22 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
     }
     if (story->stall_count > 0) {
         fputs("  last stalled threads:\n", out);
-        print_lines(out, story->stalls, story->stall_count, false);
+        print_lines(out, story->stalls, story->stall_count);
     }
     if (story->refusal_count > 0) {
         fputs("  last paths and calls that the simulator refused (most are harmless probes):\n",
               out);
-        print_lines(out, story->refusals, story->refusal_count, false);
+        print_lines(out, story->refusals, story->refusal_count);
     }
     print_first_error(out, story);
     if (story->repeated.text[0] != 0) {
         fputs("  printed throughout the outage:\n", out);
-        print_lines(out, &story->repeated, 1, false);
+        print_lines(out, &story->repeated, 1);
     }
     if (story->line_count > 0) {
         fputs(cites_line(story) ? "  last output around the finding (>):\n" : "  last output:\n",
               out);
-        print_lines(out, story->lines, story->line_count, false);
+        print_lines(out, story->lines, story->line_count);
     }
     if (story->blame[0] != 0) {
         const bool named = story->process[0] != 0 && strcmp(story->blame, RUN_BLAME_SCENARIO) != 0;
@@ -250,6 +269,13 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_put_str(json, "errors", story->errors);
     json_lines(json, "repeated", &story->repeated, story->repeated.text[0] != 0);
     json_conflicts(json, story);
+    json_put_list(json, "plain_faults");
+    for (uint32_t i = 0; i < story->fault_count; i++) {
+        json_put_map(json, NULL);
+        json_put_str(json, "text", story->plain_faults[i]);
+        json_map_end(json);
+    }
+    json_list_end(json);
     json_put_list(json, "unusual");
     for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
         if ((story->unusual >> i & 1) != 0) {
@@ -307,6 +333,19 @@ static void read_conflicts(const struct json_value *object, struct run_story *st
     }
 }
 
+static void read_plain_faults(const struct json_value *object, struct run_story *story)
+{
+    struct run_story_line lines[RUN_STORY_FAULTS] = {0};
+
+    (void)read_lines(object, "plain_faults", lines, RUN_STORY_FAULTS);
+    for (uint32_t i = 0; i < RUN_STORY_FAULTS; i++) {
+        struct text text;
+
+        text_init(&text, story->plain_faults[i], RUN_STORY_PLAIN_BYTES);
+        text_str(&text, lines[i].text);
+    }
+}
+
 static uint32_t read_unusual(const struct json_value *object)
 {
     const struct json_value list = json_member(object, "unusual");
@@ -346,5 +385,6 @@ void cli_story_read(const struct json_value *object, struct run_story *story)
     cli_json_line(object, "errors", story->errors, sizeof(story->errors));
     (void)read_lines(object, "repeated", &story->repeated, 1);
     read_conflicts(object, story);
+    read_plain_faults(object, story);
     story->unusual = read_unusual(object);
 }

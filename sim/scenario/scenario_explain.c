@@ -1,4 +1,5 @@
 #include "base/strings.h"
+#include "sim/scenario/explain.h"
 #include "sim/scenario/scenario_in.h"
 #include "sim/scenario/twins.h"
 
@@ -7,6 +8,7 @@
 struct explain {
     const struct scenario *scenario;
     struct bytes *out;
+    const char *const *names; /* for {1} and {2}; NULL for the roles of the line */
 };
 
 static void put(struct explain *explain, const char *text)
@@ -153,6 +155,8 @@ static void fill_put(struct explain *explain, const struct fill *fill, struct sp
         return;
     } else if (span_is(name, "->")) {
         put(explain, fill->action->link == SCN_LINK_BOTH ? "to and from" : "to");
+    } else if (explain->names != NULL && (span_is(name, "1") || span_is(name, "2"))) {
+        put(explain, explain->names[span_is(name, "2")]);
     } else if (span_is(name, "2")) {
         put_roles(explain, &fill->action->groups[1]);
     } else if (span_is(name, "1")) {
@@ -336,9 +340,8 @@ static void put_tests(struct explain *explain, const struct scn_pattern *pattern
     }
 }
 
-static void put_pattern(struct explain *explain, const struct scn_pattern *pattern)
+static void put_event(struct explain *explain, const struct scn_pattern *pattern)
 {
-    put_roles(explain, &pattern->who);
     for (uint32_t i = 0; i < scn_event_word_count && !pattern->prints; i++) {
         if (scn_event_words[i].at == pattern->at) {
             put(explain, " ");
@@ -371,6 +374,33 @@ static void put_pattern(struct explain *explain, const struct scn_pattern *patte
         put(explain, pattern->at == SIM_AT_RECEIVE ? " from " : " to ");
         put_roles(explain, &pattern->peer);
     }
+}
+
+void scenario_explain_fault(const struct scenario *scenario, const struct scn_action *action,
+                            const char *help, const char *const names[2], struct bytes *out)
+{
+    const struct fill fill = {action->fault->params, action->fault->param_count, action->args,
+                              action};
+
+    put_help(&(struct explain){scenario, out, names}, help, &fill);
+}
+
+void scenario_explain_roles(const struct scenario *scenario, const struct scn_roles *roles,
+                            struct bytes *out)
+{
+    put_roles(&(struct explain){scenario, out, NULL}, roles);
+}
+
+void scenario_explain_event(const struct scenario *scenario, const struct scn_pattern *pattern,
+                            struct bytes *out)
+{
+    put_event(&(struct explain){scenario, out, NULL}, pattern);
+}
+
+static void put_pattern(struct explain *explain, const struct scn_pattern *pattern)
+{
+    put_roles(explain, &pattern->who);
+    put_event(explain, pattern);
     if (pattern->until_us > 0) {
         put(explain, " until ");
         put_time(explain, pattern->until_us);

@@ -257,13 +257,20 @@ void service_explain_outage(struct guest_run *run, uint32_t server, bool writes)
         return;
     }
     text_init(&text, outage.errors, sizeof(outage.errors));
+    text_format(&text, "no %s has succeeded%s%s", writes ? "write" : "read",
+                server == SIM_NONE ? "" : " at ",
+                server == SIM_NONE ? "" : service_server_name(run, server));
+    if (outage.served_us > 0) {
+        text_str(&text, " since ");
+        run_put_seconds(outage.served_us, &text);
+    }
     for (uint32_t i = 0; i < state->server_count; i++) {
         const struct tally tally = commonest_of(run, i);
 
         if (tally.count == 0 || (server == SIM_NONE ? is_absent(run, i) : i != server)) {
             continue;
         }
-        text_str(&text, text.len == 0 ? "" : "; ");
+        text_str(&text, "; ");
         put_error(run, tally.last, &text);
         text_format(&text, " (%u time%s)", tally.count, tally.count == 1 ? "" : "s");
         if (weight_of(&tally) > highest) {

@@ -146,7 +146,7 @@ programs_test(actions.upgrades programs 400 actions.py zookeeper from_apache LON
 programs_test(features simulation 5 features.py)
 programs_test(groups simulation 10 groups.py causes known saved_logs cited_lines assertions)
 programs_test(explained simulation 10 explained.py)
-programs_test(causes simulation 4 causes.py outages failed_fsyncs routine_lines gravest_anomaly history_files)
+programs_test(causes simulation 4 causes.py outages failed_fsyncs routine_lines gravest_anomaly history_files plain_faults)
 programs_test(outputs simulation 3 outputs.py colours terminals assertions)
 programs_test(outputs.logrus programs 40 outputs.py logrus)
 programs_test(assertions.sdks programs 120 groups.py go_sdk python_sdk rust_sdk)

@@ -96,6 +96,21 @@ def history_files():
                                   '{"index":2,"process":1,"type":"invoke","value":[["r",1,null]]},\n'
                                   '{"index":3,"process":1,"type":"ok","value":[["r",1,[]]]}]\n')
     expect_text('no member f', sim('check', '--isolation', 'strong-serializable', 'stale.json', code=1), 'G-single')
+    for text in '', '[]\n', '\ufeff \r\n':
+        Path('empty').write_text(text)
+        for words in (), ('--isolation', 'serializable'):
+            expect_text(repr(text), sim('check', *words, 'empty', code=2), 'the history has no operations')
 
 
-main([outages, failed_fsyncs, routine_lines, gravest_anomaly, history_files])
+def plain_faults():
+    report, story = run('cluster programs nodes=3\nat 500ms crash {n2, n3} for 0s\non any appends *\n'
+                        ' crash self disk=lose-unsynced for 5s\nwithin 100ms expect n1 is up',
+                        *shell('sleep 1; echo x >$1/wal; exec sleep 99'))
+    expect('the faults', re.findall(r'(?m)^[ >]+\d\.\d+  (.*)', report),
+           ['kill -9 of {n2, n3} (down for 1us)', 'power loss of n1 (down for 5s), just after n1 writes to a file'])
+    expect_text('JSON has the words of the file', story['faults'][1]['text'], '^crash self disk=lose-unsynced')
+    Path('test.scn').write_text('cluster zookeeper voters=3\nat 2s crash s1 for 0s\nwithin 5s expect s1 is up\nrun 4s')
+    check('no effect' not in sim('run', 'test.scn'), 'a crash without a downtime has an effect')
+
+
+main([outages, failed_fsyncs, routine_lines, gravest_anomaly, history_files, plain_faults])

@@ -105,6 +105,16 @@ def servers_of_operations():
     expect('the states at each time', ['restarted' in op['answer'] for op in found['conflicts']], [False, True])
 
 
+def server_of_lost_write():
+    Path('server.py').write_text(SERVER)
+    Path('client.py').write_text(CLIENT)
+    found = story('client c1\nat 1s c1 add 7 via=n2\nat 2s crash n2\nat 3s verify\nrun 9s',
+                  '--program', f'client={PYTHON} -IS client.py', '--program', 'n3=sleep 99',
+                  node=f'exec {PYTHON} -IS server.py', cluster='service=set')
+    expect('the reader and the blame', (found['kind'], found['conflicts'][-1]['server'], found['process']),
+           ('lost write', 'n1', 'n2'))
+
+
 def chosen_faults():
     node = ('echo "error: no peer 1"; sleep 2; echo "error: no peer 2"; echo x 2>&- >$1/log && exec sleep 99\n'
             'echo "error: short write"; seq 9; for i in $(seq 10 29); do echo "10:00:$i stuck"; done\n'
@@ -179,4 +189,4 @@ def checker_titles():
 
 
 main([lost_world, servers_of_operations, chosen_faults, power_losses, needed_fault, frames, known_crashes,
-      checker_titles])
+      checker_titles, server_of_lost_write])

@@ -115,7 +115,7 @@ def story():
     output = play(lines, command, '--trace', 'none', '--junit', 'junit.xml', code=1)
     details = ''.join(xml.etree.ElementTree.parse('junit.xml').getroot().itertext())
     for text in output, details:
-        expect_text('the story', text, r'(?s)pause c1 for 1ms.*c1  thinking.*blame: the client')
+        expect_text('the story', text, r'(?s)pause of c1 \(for 1ms\).*c1  thinking.*blame: the client')
     told = objects(play(lines, command, '--json', code=1))[0]['findings'][0]['story']
     check('pause c1' in json.dumps(told['faults']) and told['blame'] == 'clients', f'the story in JSON: {told}')
     output = play('finally expect finished "begin {id}" "end {id}"\nrun 3s',

@@ -4,6 +4,7 @@
 #include "sim/programs/layer/stall.h"
 #include "sim/programs/symptoms.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_clues.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/world/program.h"
 
@@ -281,6 +282,7 @@ void guest_explain_outage(struct guest_run *run, const struct guest_outage *outa
 {
     if (!sim_get_finding(run->sim, &(struct sim_finding){0})) {
         output_of(run_of(run))->outage = *outage;
+        run_note_last_service(run_of(run), outage->served_us);
     }
 }
 

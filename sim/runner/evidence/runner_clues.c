@@ -8,6 +8,7 @@ struct run_clues {
     uint32_t server;
     struct run_story_conflict *conflicts;
     uint32_t conflict_count, conflict_room;
+    uint64_t last_service_us;
 };
 RUN_STRUCT_SIZE(clues);
 
@@ -91,4 +92,14 @@ void run_tell_clues(const struct run *run, const char *check, struct run_story *
         story->conflicts[story->conflict_count++] = clues->conflicts[i];
     }
     *server = clues->server == SIM_NONE ? *server : clues->server;
+}
+
+void run_note_last_service(struct run *run, uint64_t at_us)
+{
+    run->clues->last_service_us = at_us;
+}
+
+uint64_t run_last_service_us(const struct run *run)
+{
+    return run->clues->last_service_us;
 }

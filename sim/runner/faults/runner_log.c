@@ -91,6 +91,9 @@ void run_note_targets(struct run *run, const struct fault *fault)
 
         least = count < least ? count : least;
         add_all(&noted->touched, &fault->groups[i]);
+        if (i < 2) {
+            add_all(&noted->sides[i], &fault->groups[i]);
+        }
     }
     for (uint32_t i = 0; i < fault->group_count; i++) {
         if (guest_set_count(&fault->groups[i]) == least) {

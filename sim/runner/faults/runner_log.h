@@ -13,6 +13,7 @@ struct run_fault {
     const struct scn_verb *verb; /* NULL for a verb of the guest */
     struct guest_set hit;        /* of a link: its smaller side */
     struct guest_set touched;    /* all its processes */
+    struct guest_set sides[2];   /* those of its first two groups */
     uint64_t for_us;
     bool power_off;
     struct run_loss *losses; /* the last one first */

@@ -2,8 +2,10 @@
 
 #include "base/array.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_clues.h"
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/faults/runner_log.h"
+#include "sim/runner/review/runner_plain.h"
 #include "sim/world/loss.h"
 
 #define TWINS_LISTED 4u
@@ -67,11 +69,12 @@ static bool harms_files_of_blamed(const struct choice *choice, const struct run_
 }
 
 /* A write may be missed long after it was lost. Returns the time of the third fault after the
- * last conflicting operation but one; 0 without such an operation. */
+ * last conflicting operation but one, or after the last success before an outage; else 0. */
 static uint64_t find_origin(const struct choice *choice, const struct run_story *story)
 {
-    uint64_t origin_us =
-        story->conflict_count < 2 ? 0 : story->conflicts[story->conflict_count - 2].from_us;
+    uint64_t origin_us = story->conflict_count < 2
+                             ? run_last_service_us(choice->run)
+                             : story->conflicts[story->conflict_count - 2].from_us;
 
     for (uint32_t i = 0, later = 0; origin_us > 0 && later < 3 && i < run_fault_count(choice->run);
          i++) {
@@ -253,16 +256,24 @@ static void put_tokens(const struct scn_line *line, struct text *text)
 
 /* "cut c1 -> all for 5s, before c1 receives REPLY" */
 static void put_fault(const struct choice *choice, uint32_t index, bool with_end,
-                      struct run_story_line *into)
+                      struct run_story *story)
 {
+    struct run_story_line *into = &story->faults[story->fault_count];
     const struct run_fault *fault = run_fault_at(choice->run, index);
     const struct scn_line *line = fault->line;
     const struct scn_line *head = line == NULL || line->kind != SCN_ACTION
                                       ? NULL
                                       : &choice->run->scenario->lines[line->parent];
     const bool single = guest_set_count(&fault->hit) == 1;
+    char end[80];
     struct text text;
 
+    text_init(&text, end, sizeof(end));
+    if (with_end) {
+        put_end(choice, index, &text);
+    }
+    text_init(&text, story->plain_faults[story->fault_count++], RUN_STORY_PLAIN_BYTES);
+    run_put_plain_fault(choice->run, fault, end, &text);
     into->at_us = fault->at_us;
     into->cited = hits_blamed(choice, fault);
     text_init(&text, into->process, sizeof(into->process));
@@ -274,9 +285,7 @@ static void put_fault(const struct choice *choice, uint32_t index, bool with_end
         text_str(&text, " for ");
         run_put_seconds(fault->for_us, &text);
     }
-    if (with_end) {
-        put_end(choice, index, &text);
-    }
+    text_str(&text, end);
     if (head != NULL && head->pattern != NULL) {
         text_str(&text, ", ");
         put_tokens(head, &text);
@@ -369,7 +378,12 @@ static void sort_by_time(struct run_story *story)
         for (struct run_story_line *at = &story->faults[i];
              at > story->faults && at[-1].at_us > at->at_us; at--) {
             const struct run_story_line line = *at;
+            char(*plain)[RUN_STORY_PLAIN_BYTES] = &story->plain_faults[at - story->faults];
+            char words[RUN_STORY_PLAIN_BYTES];
 
+            memcpy(words, plain[0], sizeof(words));
+            memcpy(plain[0], plain[-1], sizeof(words));
+            memcpy(plain[-1], words, sizeof(words));
             *at = at[-1];
             at[-1] = line;
         }
@@ -395,8 +409,7 @@ void run_tell_causes(const struct run *run, uint32_t blamed, struct run_story *s
     }
     story->earlier_faults = count - choice.count;
     for (uint32_t i = 0; i < choice.count; i++) {
-        put_fault(&choice, choice.faults[i], count > choice.room,
-                  &story->faults[story->fault_count++]);
+        put_fault(&choice, choice.faults[i], count > choice.room, story);
     }
     sort_by_time(story);
 }
