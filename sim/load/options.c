@@ -37,7 +37,7 @@ static const struct cli_option options[OPTIONS] = {
      "(docs/simulate/properties.md)"},
     {"release", 0, "RELEASE",
      "run as in release " RELEASE_LIST ": with its server\n"
-     "defaults and its rules for unmodified programs, which can give wrong verdicts;\n"
+     "defaults and its quirks, which are old rules for programs that can hide a failure;\n"
      "overrides the `release` line of a scenario file"},
     {"guest", 0, "WHAT",
      "the protocol to test: a shared library (./lease.so), a program\n"

@@ -12,5 +12,9 @@ const char *cli_release(void);
  * also changes scenario->text, from which a page runs the scenario again. Prints an error on
  * failure. */
 bool cli_release_apply(struct scenario *scenario);
+/* A new world has no saved schedule to keep, so only --release gives it quirks. */
+void cli_release_renew(struct scenario *scenario);
+/* After a pass: print a note if its programs had quirks. */
+void cli_release_note(const struct scenario *scenario);
 
 #endif

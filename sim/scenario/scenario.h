@@ -303,6 +303,9 @@ struct scenario {
     struct traits traits;
     const char
         *release; /* selects the defaults of the servers (sim/support/release.h); may be NULL */
+    bool servers_only; /* the quirks of that release do not apply */
+    /* Of a saved finding of programs: what it has violated (violated.h). Otherwise empty. */
+    struct span violated;
     struct scn_line *lines;
     uint32_t line_count;
     struct scn_name *names;
@@ -351,6 +354,8 @@ bool scenario_takes_release(const struct scenario *scenario);
 /* Put the scenario's release, or else the current one, at the top of `text`. Every scenario file
  * that the program writes has this line, so that it keeps its meaning when defaults change. */
 void scenario_add_release(const struct scenario *scenario, struct bytes *text);
+/* The release whose quirks apply (sim/support/quirks.h); NULL for the current one. */
+const char *scenario_rules(const struct scenario *scenario);
 /* What each line will do, in words. */
 void scenario_explain(const struct scenario *scenario, struct bytes *out);
 /* "FILE:LINE:COLUMN: TEXT\n" for one problem. */

@@ -2,6 +2,7 @@
 #include "sim/scenario/explain.h"
 #include "sim/scenario/scenario_in.h"
 #include "sim/scenario/twins.h"
+#include "sim/support/quirks.h"
 
 /* the output of `sim explain`: the help texts of the tables, with the arguments filled in. */
 
@@ -651,6 +652,10 @@ static void put_set_up(struct explain *explain, const struct scn_line *line)
     case SCN_RELEASE:
         put(explain, "the servers use the default settings of release ");
         put(explain, scenario->release);
+        put(explain,
+            quirks_of_release(scenario_rules(scenario)).bits == 0
+                ? ""
+                : ", and unmodified programs get its old rules (quirks), which can hide a failure");
         return;
     case SCN_BUGGIFY:
         put_buggify(explain, line);

@@ -1,8 +1,16 @@
 #include "sim/scenario/scenario_in.h"
 
+#include "sim/support/quirks.h"
 #include "sim/support/release.h"
 
 /* scenario_release.c - reads and writes the `release` line. */
+
+#define SERVERS_ONLY "servers-only"
+
+const char *scenario_rules(const struct scenario *scenario)
+{
+    return scenario->servers_only ? NULL : scenario->release;
+}
 
 bool scenario_takes_release(const struct scenario *scenario)
 {
@@ -24,18 +32,30 @@ bool scn_parse_release(struct scn_parse *parse)
     }
     parse->scenario->release = release;
     parse->at++;
+    token = scn_peek(parse);
+    if (token != NULL && token->kind == SCN_WORD && span_is(token->text, SERVERS_ONLY)) {
+        parse->scenario->servers_only = true;
+        parse->at++;
+    }
     return scn_line_end(parse);
 }
 
 void scenario_add_release(const struct scenario *scenario, struct bytes *text)
 {
     struct bytes changed;
+    char room[32];
+    struct text words;
 
     if (text->failed || !scenario_takes_release(scenario)) {
         return;
     }
+    text_init(&words, room, sizeof(room));
+    text_str(&words, release_names[release_index(scenario->release)]);
+    if (scenario->servers_only && quirks_of_release(scenario->release).bits != 0) {
+        text_str(&words, " " SERVERS_ONLY);
+    }
     bytes_init(&changed, text->mem);
-    release_put_first(bytes_span(text), scenario->release, &changed);
+    release_put_first(bytes_span(text), room, &changed);
     bytes_drop(text);
     *text = changed;
 }

@@ -8,7 +8,7 @@ _Static_assert(QUIRKS <= 32, "struct quirks has a bit for each quirk");
 struct quirks quirks_of_release(const char *release)
 {
     static const char *const last_releases[QUIRKS] = {
-#define X(name, until) until,
+#define X(name, until, sentence) until,
         QUIRK_MAP(X)
 #undef X
     };

@@ -9,35 +9,35 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* X(NAME, the last release that has it) */
-#define QUIRK_MAP(X)                                                                               \
-    X(READ_PROBES, "0.6")   /* the watchdog sends only reads, and asks all servers or none */      \
-    X(COMMON_PORTS, "0.6")  /* it awaits the low ports that all servers of a group had */          \
-    X(SHORT_EXCUSE, "0.6")  /* a disk fault excuses an exit for 10 s, whatever recovery= is */     \
-    X(IDLE_SURVIVES, "0.6") /* a written scenario need not test its survives= */                   \
-    X(NO_EARLY_END, "0.6")  /* faults go on although a server cannot start */                      \
-    X(EAGER_CLIENTS, "0.5") /* client programs start before the cluster is formed */               \
-    X(CLOCK_READS_TAKE_TIME, "0.5")   /* reading the clock moves the schedule */                   \
-    X(ALL_CALLS_TAKE_TIME, "0.5")     /* no system call is incidental */                           \
-    X(RUNS_AT_RESUME, "0.5")          /* threads run before all input of a pause has arrived */    \
-    X(LINES_ARE_PLAIN_EFFECTS, "0.5") /* the schedule ignores whether a trigger awaits a line */   \
-    X(NO_LOCK_SWITCHES, "0.5")        /* threads switch at locks only on request */                \
-    X(TERMINAL_OUTPUT, "0.5")         /* the outputs of a Maelstrom node are terminals */          \
-    X(NO_DEFAULT_VARIABLES, "0.5")    /* no variables for sanitizers, Go and assertions are set */ \
-    X(NO_ASSERTION_FILES, "0.5")      /* the assertions that a program writes are not read */      \
-    X(HOST_RUN_FOLDER, "0.5")         /* programs see the host's /run and /sys */                  \
-    X(SMALL_PROC, "0.5")          /* /proc has few files, and Linux answers most calls on it */    \
-    X(UNTRACED_ACCESS, "0.5")     /* Linux answers the call `access` */                            \
-    X(TERMINAL_LOGS, "0.6")       /* loggers see a terminal, and lines keep their escape codes */  \
-    X(BUFFERED_ASSERTIONS, "0.6") /* the C library buffers the file for assertions */              \
-    X(NO_REBOOT, "0.6")           /* the uptime survives a power loss, and boot_id no kill */      \
-    X(ANY_TORN_LENGTH, "0.6")     /* a torn file can end after any sector */                       \
-    X(READABLE_LOST_PAGES, "0.6") /* the pages that a failed fsync has lost never give EIO */      \
-    X(LENIENT_AIO, "0.6")         /* RWF_NOWAIT, AIO's fsync and io_getevents differ from Linux */ \
-    X(CLEAN_SPLITS, "0.6")        /* `sim maelstrom` has no overlapping majorities */
+/* X(NAME, the last release that has it, its sentence in the manual) */
+#define QUIRK_MAP(X)                                                                             \
+    X(READ_PROBES, "0.6", "The watchdog sends only reads, and asks all servers or none.")        \
+    X(COMMON_PORTS, "0.6", "The watchdog awaits the low ports that all servers of a group had.") \
+    X(SHORT_EXCUSE, "0.6", "A disk fault excuses an exit for 10 s, whatever `recovery=` is.")    \
+    X(IDLE_SURVIVES, "0.6", "A written scenario need not test its `survives=`.")                 \
+    X(NO_EARLY_END, "0.6", "Faults go on although a server cannot start.")                       \
+    X(EAGER_CLIENTS, "0.5", "Client programs start before the cluster is formed.")               \
+    X(CLOCK_READS_TAKE_TIME, "0.5", "Reading the clock moves the schedule.")                     \
+    X(ALL_CALLS_TAKE_TIME, "0.5", "Every system call moves the schedule.")                       \
+    X(RUNS_AT_RESUME, "0.5", "Threads run before all input of a pause has arrived.")             \
+    X(LINES_ARE_PLAIN_EFFECTS, "0.5", "The schedule ignores whether a trigger awaits a line.")   \
+    X(NO_LOCK_SWITCHES, "0.5", "Threads switch at locks only on request.")                       \
+    X(TERMINAL_OUTPUT, "0.5", "The outputs of a Maelstrom node are terminals.")                  \
+    X(NO_DEFAULT_VARIABLES, "0.5", "No variables for sanitizers, Go and assertions are set.")    \
+    X(NO_ASSERTION_FILES, "0.5", "The assertions that a program writes are not read.")           \
+    X(HOST_RUN_FOLDER, "0.5", "Programs see the host's `/run` and `/sys`.")                      \
+    X(SMALL_PROC, "0.5", "`/proc` has few files, and the host answers most calls on it.")        \
+    X(UNTRACED_ACCESS, "0.5", "The host answers the call `access`.")                             \
+    X(TERMINAL_LOGS, "0.6", "Loggers see a terminal, and lines keep their escape codes.")        \
+    X(BUFFERED_ASSERTIONS, "0.6", "The C library buffers the file for assertions.")              \
+    X(NO_REBOOT, "0.6", "The uptime survives a power loss, and a kill changes `boot_id`.")       \
+    X(ANY_TORN_LENGTH, "0.6", "A torn file can end after any sector.")                           \
+    X(READABLE_LOST_PAGES, "0.6", "The pages that a failed fsync has lost never give EIO.")      \
+    X(LENIENT_AIO, "0.6", "`RWF_NOWAIT`, AIO's fsync and `io_getevents` differ from Linux.")     \
+    X(CLEAN_SPLITS, "0.6", "`sim maelstrom` has no overlapping majorities.")
 
 enum quirk {
-#define X(name, until) QUIRK_##name,
+#define X(name, until, sentence) QUIRK_##name,
     QUIRK_MAP(X)
 #undef X
     QUIRKS

@@ -52,7 +52,7 @@ struct run_actions *actions_of(const struct run *run)
 
 bool guest_has_quirk(const struct guest_run *run, enum quirk quirk)
 {
-    return quirks_have(quirks_of_release(run_of(run)->scenario->release), quirk);
+    return quirks_have(quirks_of_release(scenario_rules(run_of(run)->scenario)), quirk);
 }
 
 /* ---- hooks ---- */

@@ -144,7 +144,7 @@ void guest_get_program_rules(const struct guest_run *run, struct program_rules *
     const struct scenario *scenario = run_of(run)->scenario;
     const struct scn_arg *locks = &scenario->common_args[SCN_CLUSTER_LOCK_SWITCHES];
 
-    rules->quirks = quirks_of_release(scenario->release);
+    rules->quirks = quirks_of_release(scenario_rules(scenario));
     rules->lock_switches =
         locks->given ? locks->number != 0 : !quirks_have(rules->quirks, QUIRK_NO_LOCK_SWITCHES);
 }
@@ -601,7 +601,7 @@ static const char *printed_lacks(struct run *run, const struct scn_line *line)
         return "only an unmodified program can print";
     }
     if (run_line_contains(condition->args[1].text, span_text("\x1b"), &(struct span){0}) &&
-        !quirks_have(quirks_of_release(run->scenario->release), QUIRK_TERMINAL_LOGS)) {
+        !quirks_have(quirks_of_release(scenario_rules(run->scenario)), QUIRK_TERMINAL_LOGS)) {
         return "printed lines lose their escape codes; remove those from the text";
     }
     if (line->kind == SCN_WITHIN && !condition->negated &&

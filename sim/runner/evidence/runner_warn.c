@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_obligations.h"
+#include "sim/scenario/violated.h"
 
 struct run_warnings {
     struct run_noop noops[RUN_NOOPS_MAX];
@@ -117,6 +118,18 @@ static void name_template_line(const struct scn_line *line, struct run_noop *noo
     noop->key = (uint32_t)hash | 1u << 31;
 }
 
+/* A saved finding ends soon after its failure, so it owes evidence only for what it has violated. */
+static bool is_waived_by_finding(const struct run *run, const struct run_noop *like)
+{
+    static const char *const of_short_runs[] = {"check-off", "cut-short", "nothing-acknowledged",
+                                                "nothing-succeeded", NULL};
+    const struct scn_line *line = line_at(run, like->line);
+    const struct span violated = run->scenario->violated;
+
+    return violated.len > 0 && (line == NULL || !violated_is_line(violated, line)) &&
+           (like->warning ? name_is_among(like->code, of_short_runs) : line == NULL);
+}
+
 /* Keep one entry for each line and code, so that a repeated line cannot push out the others. */
 static void keep(struct run *run, const struct run_noop *like, struct span why)
 {
@@ -127,7 +140,7 @@ static void keep(struct run *run, const struct run_noop *like, struct span why)
     struct run_noop *noop;
     struct text text;
 
-    if ((line != NULL && line->waived) ||
+    if ((line != NULL && line->waived) || is_waived_by_finding(run, like) ||
         (run->options.generated && origin == 0 && !like->warning)) {
         return;
     }
@@ -184,6 +197,9 @@ bool run_is_required(const struct run *run, const struct scn_line *line)
 
     if (run->options.generated) {
         return run_origin(run, line) != 0;
+    }
+    if (run->scenario->violated.len > 0) {
+        return violated_is_line(run->scenario->violated, line);
     }
     return fuzz == NULL || fuzz->args[SCN_FUZZ_TRIGGERS].number == 0 || line->kind == SCN_CLUSTER ||
            line->kind == SCN_CLIENT || line->kind == SCN_WARMUP ||
@@ -242,7 +258,7 @@ bool guest_workload_is_optional(const struct guest_run *run)
     const struct run *whole = run_of(run);
     const struct scn_line *line = line_at(whole, reporting_line(whole));
 
-    return line != NULL && line->waived;
+    return line != NULL && (line->waived || whole->scenario->violated.len > 0);
 }
 
 void guest_no_effect(struct guest_run *run, const char *code, const char *why)

@@ -123,8 +123,8 @@ bool run_wait_is_optional(const struct run *run, const struct run_chain *chain)
 {
     const struct scenario *scenario = run->scenario;
 
-    if (scenario->fuzz == NULL || scenario->fuzz->args[SCN_FUZZ_TRIGGERS].number == 0 ||
-        chain->each != NULL || (chain->wait != CHAIN_EVENT && chain->wait != CHAIN_CONDITION)) {
+    if (!run_triggers_are_optional(run) || chain->each != NULL ||
+        (chain->wait != CHAIN_EVENT && chain->wait != CHAIN_CONDITION)) {
         return false;
     }
     for (uint32_t step = chain->next; step < chain->last; step++) {

@@ -185,7 +185,7 @@ static void review_survives(struct run *run, const struct scn_line *line)
         scenario_cluster_option(scenario, "survives")->number == 0 ||
         evidence_all(run_evidence(run), EVIDENCE_SURVIVED) > 0 ||
         (!run->options.generated &&
-         quirks_have(quirks_of_release(scenario->release), QUIRK_IDLE_SURVIVES))) {
+         quirks_have(quirks_of_release(scenario_rules(scenario)), QUIRK_IDLE_SURVIVES))) {
         return;
     }
     text_init(&why, room, sizeof(room));
