@@ -124,7 +124,7 @@ add_subdirectory(cli)
 # These folders parse options, write reports or wait for worlds. Little time is spent in them, so they are optimised for size.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   foreach(folder cli/bench cli/server cli/shell cli/sim cli/sim/* sim/campaign sim/cmd sim/load sim/report sim/report/plot
-          sim/search/explore sim/search/likely sim/search/shrink)
+          sim/search/explore sim/search/likely sim/search/nearby sim/search/shrink)
     file(GLOB sources ${folder}/*.c)
     list(FILTER sources EXCLUDE REGEX "/server(_audit|_debug|_log)?\\.c$") # these may run for each request
     set_property(SOURCE ${sources} DIRECTORY . cli APPEND PROPERTY COMPILE_OPTIONS -Os)
