@@ -3,6 +3,7 @@
 
 #include "command/files.h"
 #include "command/json.h"
+#include "sim/campaign/file_names.h"
 #include "sim/campaign/guided_report.h"
 #include "sim/campaign/save.h"
 #include "sim/load/options.h"
@@ -77,8 +78,13 @@ static bool write_finding(const struct campaign_settings *settings, const struct
     struct draws_script script;
     struct random_ask ask = genome_ask(genome, &settings->ask, &script, NULL);
     char directory[PATH_MAX + 16];
-    char stem[CAMPAIGN_STEM_BYTES];
-    int len;
+    char stem[CAMPAIGN_STEM_BYTES] = "";
+    char id[17];
+    struct campaign_claim claim = {
+        .directory = directory, .name = kind->name, .id = id, .ending = WHOLE};
+    struct mem_heap heap;
+    struct bytes text;
+    bool good;
 
     if (settings->save != NULL || settings->corpus == NULL) {
         snprintf(directory, sizeof(directory), "%s",
@@ -86,17 +92,16 @@ static bool write_finding(const struct campaign_settings *settings, const struct
     } else {
         snprintf(directory, sizeof(directory), "%s/findings", settings->corpus);
     }
-    campaign_file_stem(kind->name, stem);
-    len = snprintf(kind->file, sizeof(kind->file), "%s/%s-%016llx" WHOLE, directory, stem,
-                   (unsigned long long)hash);
-    if (len < 0 || (size_t)len >= sizeof(kind->file)) {
-        cli_error(directory, "this name is too long; choose another directory with --save");
-        return false;
-    }
+    snprintf(id, sizeof(id), "%016llx", (unsigned long long)hash);
     ask.seeded = true;
-    return cli_can_fill(directory) &&
-           campaign_write_whole(&ask, &(struct campaign_file){.path = kind->file}) !=
-               CAMPAIGN_NOT_WRITTEN;
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    good = cli_can_fill(directory) && campaign_put_whole(&ask, NULL, NULL, &text);
+    claim.world = bytes_span(&text);
+    good = good && campaign_claim(&claim, stem) != CAMPAIGN_UNCLAIMED;
+    snprintf(kind->file, sizeof(kind->file), "%s" WHOLE, stem);
+    bytes_drop(&text);
+    return good;
 }
 
 /* No seed reproduces a mutated world, so a finding without a file would be lost. */
@@ -230,6 +235,9 @@ static void shrink(struct guided_report *report, const struct campaign_kind *kin
     snprintf(from, sizeof(from), "--guided %s", report->sum.world);
     snprintf(found->shrunk, sizeof(found->shrunk), "%.*s.scn",
              (int)(strlen(kind->file) - strlen(WHOLE)), kind->file);
+    if (access(found->shrunk, F_OK) == 0) {
+        return; /* an earlier search has saved the same world */
+    }
     fprintf(stderr, "%s", report->show ? CLI_PROGRESS_BEGIN "shrinking" CLI_PROGRESS_END : "");
     written = campaign_write_apart(&ask, &file);
     progress_clear(report);

@@ -9,6 +9,7 @@
 #include "sim/load/options.h"
 #include "sim/report/page.h"
 #include "sim/report/shrunk.h"
+#include "sim/search/random/random_world.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 
@@ -18,33 +19,6 @@
 /* save.c - writes random worlds as scenario files, both as generated and shrunk. */
 
 #define PATH_BYTES (PATH_MAX + 128)
-
-/* Characters other than letters and digits become dashes. */
-void campaign_file_stem(const char *name, char stem[CAMPAIGN_STEM_BYTES])
-{
-    size_t len = 0;
-
-    for (const char *c = name; *c != 0 && len < CAMPAIGN_STEM_BYTES - 1; c++) {
-        bool plain =
-            (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') || (*c >= '0' && *c <= '9');
-
-        stem[len++] = *c;
-        if (!plain) {
-            stem[len - 1] = '-';
-        }
-    }
-    stem[len] = 0;
-}
-
-/* DIR/NAME-SEED.scn */
-static void file_name(const char *directory, struct campaign_kind *kind)
-{
-    char stem[CAMPAIGN_STEM_BYTES];
-
-    campaign_file_stem(kind->name, stem);
-    snprintf(kind->file, sizeof(kind->file), "%s/%s-%llu.scn", directory, stem,
-             (unsigned long long)kind->first_seed);
-}
 
 bool campaign_put_world(const struct random_ask *ask, struct bytes *out, char *note)
 {
@@ -64,37 +38,75 @@ static void page_of(const char *path, const char *ending, char page[PATH_BYTES])
     snprintf(page, PATH_BYTES, "%.*s%s", (int)strlen(path) - 4, path, ending);
 }
 
+static bool has_own_workload(const struct random_ask *ask)
+{
+    return random_base_replaces(ask->base, "workload");
+}
+
+static void put_comments(const struct random_ask *ask, const char *world,
+                         const struct campaign_kind *kind, struct span lines, struct bytes *out)
+{
+    char how[CLI_TESTED_BYTES + 300];
+    const struct cli_shrunk origin = {
+        .how = how, .from = world, .seed = ask->seed, .own_workload = has_own_workload(ask)};
+    struct cli_whole whole = {0};
+
+    if (kind == NULL) {
+        snprintf(how, sizeof(how), "# A whole random world: %s %llu\n",
+                 ask->seeded ? "its `fuzz` line selects the seed" : "run it with --seed",
+                 (unsigned long long)ask->seed);
+        bytes_raw(out, how, strlen(how));
+    } else {
+        snprintf(how, sizeof(how), "Found by %s", cli_again("fuzz"));
+        whole = (struct cli_whole){kind->name, kind->story.what, kind->story.at_us};
+        whole.violated +=
+            span_has_prefix(span_text(kind->name), CAMPAIGN_LOSS) ? strlen(CAMPAIGN_LOSS) : 0;
+    }
+    cli_whole_put_comments(&origin, &whole, lines, out);
+}
+
+bool campaign_put_whole(const struct random_ask *ask, const char *world,
+                        const struct campaign_kind *kind, struct bytes *out)
+{
+    char note[CAMPAIGN_NOTE_BYTES];
+    struct bytes lines;
+    bool good;
+
+    bytes_init(&lines, out->mem);
+    good = campaign_put_world(ask, &lines, note);
+    if (good) {
+        put_comments(ask, world, kind, bytes_span(&lines), out);
+        bytes_raw(out, lines.at, lines.len);
+    } else {
+        (void)campaign_invalid(ask, ask->seed, note);
+    }
+    if (lines.failed || out->failed) {
+        cli_error("--save", "out of memory");
+        good = false;
+    }
+    bytes_drop(&lines);
+    return good;
+}
+
 enum campaign_written campaign_write_whole(const struct random_ask *ask,
                                            const struct campaign_file *file)
 {
     struct mem_heap heap;
-    struct bytes world;
     struct bytes text;
-    char note[CAMPAIGN_NOTE_BYTES];
     char page[PATH_BYTES];
     bool good;
 
     mem_heap_init(&heap, UINT64_MAX);
-    bytes_init(&world, &heap.mem);
     bytes_init(&text, &heap.mem);
-    good = campaign_put_world(ask, &world, note);
+    good = campaign_put_whole(ask, NULL, NULL, &text);
     if (good) {
-        snprintf(note, sizeof(note), "# A whole random world: %s %llu\n",
-                 ask->seeded ? "its `fuzz` line selects the seed" : "run it with --seed",
-                 (unsigned long long)ask->seed);
-        bytes_raw(&text, note, strlen(note));
-        cli_shrunk_put_needs(bytes_span(&world), &text);
-        bytes_raw(&text, world.at, world.len);
         page_of(file->path, ".html", page);
         cli_shrunk_save_programs(file->path, bytes_span(&text));
         good = (cli_replace(file->path, bytes_span(&text)) ||
                 cli_write(file->path, bytes_span(&text))) &&
                (!file->view || cli_view_text(&(struct cli_page){.path = page, .alone = file->alone},
                                              file->path, bytes_span(&text), ask->seed));
-    } else {
-        (void)campaign_invalid(ask, ask->seed, note);
     }
-    bytes_drop(&world);
     bytes_drop(&text);
     return good ? CAMPAIGN_WRITTEN : CAMPAIGN_NOT_WRITTEN;
 }
@@ -103,8 +115,10 @@ enum campaign_written campaign_write_shrunk(const struct random_ask *ask,
                                             const struct campaign_file *file)
 {
     struct shrink_watch watch;
-    struct shrink_options options = {
-        .seed = ask->seed, .guards = campaign_maker()->guards, .generated = true};
+    struct shrink_options options = {.seed = ask->seed,
+                                     .guards = campaign_maker()->guards,
+                                     .generated = true,
+                                     .own_workload = has_own_workload(ask)};
     struct shrink_report report = {0};
     enum campaign_written written = CAMPAIGN_NOT_WRITTEN;
     struct scenario *scenario;
@@ -120,11 +134,14 @@ enum campaign_written campaign_write_shrunk(const struct random_ask *ask,
         .seed = ask->seed,
         .view = file->view ? page : NULL,
         .alone = file->alone,
+        .own_workload = options.own_workload,
+        .has_reported = file->has_reported,
     };
 
     snprintf(how, sizeof(how), "Found by %s", cli_again("fuzz"));
     shrink_watch_begin(&watch, file->shrink_us, file->jobs, &options);
     watch.file = &shrunk;
+    watch.known = file->known;
     options.guests = cli_guests(&options.guest_count);
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
@@ -211,35 +228,6 @@ enum campaign_written campaign_write_apart(const struct random_ask *ask,
                                              .take = apart_take},
                       &why);
     return apart.written;
-}
-
-/* The whole world is saved first, so the file can be replayed however the shrinker ends. */
-void campaign_save(const struct random_ask *asked, const char *world, const char *directory,
-                   uint32_t jobs, struct campaign_kind *kind)
-{
-    struct random_ask ask = campaign_only(asked, kind->only);
-    const struct campaign_file file = {.path = kind->file,
-                                       .world = world,
-                                       .view = kind->view,
-                                       .view_world = kind->view,
-                                       .jobs = jobs};
-    struct random_ask whole;
-    enum campaign_written written = CAMPAIGN_NOT_WRITTEN;
-    bool saved;
-
-    ask.seed = kind->first_seed;
-    whole = ask;
-    whole.seeded = true;
-    file_name(directory, kind);
-    saved = campaign_write_whole(&whole, &(struct campaign_file){.path = kind->file}) ==
-            CAMPAIGN_WRITTEN;
-    if (!kind->died) {
-        written = campaign_write_apart(&ask, &file);
-    }
-    kind->rough = written != CAMPAIGN_WRITTEN;
-    if (!saved && written == CAMPAIGN_NOT_WRITTEN) {
-        kind->file[0] = 0;
-    }
 }
 
 int campaign_show(const struct random_ask *asked, const char *profile, uint64_t seed)

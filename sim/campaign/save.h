@@ -5,10 +5,7 @@
 #include "sim/campaign/summary.h"
 #include "sim/campaign/world.h"
 
-#define CAMPAIGN_SHRINK_US  60000000ull /* of CPU time */
-#define CAMPAIGN_STEM_BYTES 48u
-/* The name of a finding as the beginning of a file name. */
-void campaign_file_stem(const char *name, char stem[CAMPAIGN_STEM_BYTES]);
+#define CAMPAIGN_SHRINK_US 60000000ull /* of CPU time */
 struct campaign_file {
     const char *path;   /* ends in .scn */
     const char *world;  /* the options that generate it */
@@ -17,6 +14,8 @@ struct campaign_file {
     bool view_world;    /* also write the page of the world before shrinking */
     uint64_t shrink_us; /* 0: the default budget */
     uint32_t jobs;
+    const struct known_findings *known; /* may be NULL */
+    bool has_reported;                  /* see struct cli_shrunk */
 };
 enum campaign_written {
     CAMPAIGN_NOT_WRITTEN, /* the reason was printed */
@@ -34,10 +33,9 @@ enum campaign_written campaign_write_apart(const struct random_ask *ask,
 bool campaign_put_world(const struct random_ask *ask, struct bytes *out, char *note);
 /* Print the world of a seed, and return the exit code. */
 int campaign_show(const struct random_ask *ask, const char *profile, uint64_t seed);
-/* Shrink the first world of a kind and write it into `directory`. On failure it prints the reason
- * and sets kind->file to "". `world` is the options that generate it. */
-struct campaign_kind;
-void campaign_save(const struct random_ask *ask, const char *world, const char *directory,
-                   uint32_t jobs, struct campaign_kind *kind);
+/* The text of a file with the whole world. `kind` is its finding and `world` the options that
+ * generate it, or both are NULL. Prints an error on failure. */
+bool campaign_put_whole(const struct random_ask *ask, const char *world,
+                        const struct campaign_kind *kind, struct bytes *out);
 
 #endif

@@ -49,3 +49,15 @@ void campaign_options_print(const struct campaign_settings *settings, char *text
     }
     fclose(out);
 }
+
+bool campaign_take_known(const char *path, struct known_findings *known,
+                         char options[CAMPAIGN_WORLD_BYTES])
+{
+    const size_t len = strlen(options);
+    struct text rest;
+
+    text_init(&rest, options + len, CAMPAIGN_WORLD_BYTES - len);
+    text_str(&rest, " --known ");
+    cli_shell_word(&rest, path);
+    return known_read(path, known);
+}

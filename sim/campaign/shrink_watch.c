@@ -13,14 +13,30 @@
 #define BUDGET_RUNS 100u
 #define REMIND_US   30000000u /* without a terminal */
 
+static uint64_t spent_us(void *context)
+{
+    const struct shrink_watch *watch = context;
+
+    return cli_cpu_us() - watch->start_cpu_us + watch->workers_us;
+}
+
 bool shrink_watch_has_time(struct shrink_watch *watch)
 {
-    uint64_t spent_us = cli_cpu_us() - watch->start_cpu_us + watch->workers_us;
+    const uint64_t used_us = spent_us(watch);
 
     if (watch->budget_us == 0) {
-        watch->budget_us = BUDGET_RUNS * spent_us > BUDGET_US ? BUDGET_RUNS * spent_us : BUDGET_US;
+        watch->budget_us = BUDGET_RUNS * used_us > BUDGET_US ? BUDGET_RUNS * used_us : BUDGET_US;
+        watch->reserve_us = watch->budget_us / 2;
     }
-    return spent_us < watch->budget_us;
+    return used_us < watch->budget_us;
+}
+
+static bool is_known(void *context, const struct scenario *scenario,
+                     const struct run_report *report)
+{
+    const struct shrink_watch *watch = context;
+
+    return watch->known != NULL && campaign_is_known(watch->known, scenario, report);
 }
 
 static bool may_continue(void *context, const struct shrink_state *state)
@@ -36,7 +52,9 @@ static bool may_continue(void *context, const struct shrink_state *state)
                 state->lines, (unsigned long long)((now_us - watch->start_us) / 1000000),
                 watch->show ? CLI_PROGRESS_END : "\n");
     }
-    return shrink_watch_has_time(watch) && !stop_asked();
+    return (shrink_watch_has_time(watch) ||
+            (state->measures && spent_us(watch) < watch->budget_us + watch->reserve_us)) &&
+           !stop_asked();
 }
 
 static void improved(void *context, const struct shrink_report *report, struct span text)
@@ -75,7 +93,9 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
     const struct slot *slot = room;
 
     batch->watch->workers_us += death == NULL ? slot->cpu_us : 0;
-    if (death == NULL && slot->good) {
+    if (batch->tasks->results != NULL) {
+        batch->tasks->results[task] = death == NULL && slot->good;
+    } else if (death == NULL && slot->good) {
         memcpy(batch->result, slot->rest, batch->tasks->slot_bytes);
         batch->first = (uint32_t)task;
         return false;
@@ -114,6 +134,8 @@ void shrink_watch_begin(struct shrink_watch *watch, uint64_t budget_us, uint32_t
                                    .show = isatty(STDERR_FILENO) != 0};
     options->may_continue = may_continue;
     options->first = first;
+    options->spent_us = spent_us;
+    options->is_known = is_known;
     options->improved = improved;
     options->context = watch;
 }

@@ -103,10 +103,17 @@ static void put_timeline(const struct campaign_report *report, const struct camp
 void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
                                const struct campaign_kind *kind)
 {
-    const bool tested = kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided;
+    const bool tested =
+        kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided && !kind->is_shrunk;
 
     if (kind->result != RUN_GOOD) {
-        cli_story_print(out, &kind->story, CLI_STORY_ALL | (tested ? CLI_STORY_NO_GUESS : 0));
+        cli_story_print(out, &kind->story,
+                        CLI_STORY_ALL | (tested || kind->unusual != 0 ? CLI_STORY_NO_GUESS : 0));
+    }
+    for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
+        if ((kind->unusual >> i & 1) != 0) {
+            cli_story_print_need(out, run_unusual_faults[i].kind);
+        }
     }
     if (tested) {
         fprintf(out, "  needs: %s", kind->needs == 0 ? "no faults from the generator" : "");

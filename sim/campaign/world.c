@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "command/command.h"
 #include "sim/byzantine.h"
+#include "sim/campaign/known.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/release.h"
@@ -100,7 +101,7 @@ struct scenario *campaign_parse(const struct random_ask *ask, struct bytes *text
         scenario_drop(scenario);
         return NULL;
     }
-    scenario->release = cli_release() != NULL ? cli_release() : scenario->release;
+    cli_release_renew(scenario);
     return scenario;
 }
 
@@ -250,6 +251,19 @@ static void take_report(const struct scenario *scenario, const struct run_report
         text_str(&name, report->lost ? CAMPAIGN_LOSS : "");
         shrink_name(scenario, report, &name);
     }
+}
+
+bool campaign_is_known(const struct known_findings *known, const struct scenario *scenario,
+                       const struct run_report *report)
+{
+    struct campaign_outcome outcome;
+
+    if (known->count == 0 || report->result == RUN_GOOD) {
+        return false;
+    }
+    outcome = (struct campaign_outcome){0};
+    take_report(scenario, report, &outcome);
+    return known_find(known, &outcome) < known->count;
 }
 
 /* Only a world within the claim can show locking, and --faulty may ask for none. */
@@ -445,7 +459,7 @@ bool campaign_learn(const struct random_ask *ask, struct bytes *text,
 
 /* Try omitting each kind in turn, and keep it omitted if the world still fails in the same way. */
 bool campaign_needs(const struct random_ask *ask, struct bytes *text,
-                    struct campaign_outcome *outcome)
+                    struct campaign_outcome *outcome, uint64_t deadline_us)
 {
     uint64_t kinds = random_kinds_of(ask);
     struct random_ask less = *ask;
@@ -461,6 +475,9 @@ bool campaign_needs(const struct random_ask *ask, struct bytes *text,
 
         if ((kinds & 1ull << kind) == 0) {
             continue;
+        }
+        if (cli_wall_us() > deadline_us) {
+            return true;
         }
         less.omit |= 1ull << kind;
         if (stop_asked() || !campaign_watch(&less, text, &without, NULL)) {

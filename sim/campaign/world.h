@@ -80,6 +80,11 @@ static inline bool campaign_is_finding(const struct campaign_outcome *outcome)
     return run_is_failure(outcome->result) && !outcome->lost && !outcome->invalid;
 }
 
+/* Does the failure of any run match an entry of --known? */
+struct known_findings;
+bool campaign_is_known(const struct known_findings *known, const struct scenario *scenario,
+                       const struct run_report *report);
+
 /* The name of a failure and its cause, which together identify a group of findings. */
 const char *campaign_put_title(const char *name, const struct run_story *story,
                                char title[CAMPAIGN_TITLE_BYTES]);
@@ -119,13 +124,13 @@ typedef uint64_t campaign_probes;
 #define CAMPAIGN_TWICE       20u
 #define CAMPAIGN_WORLD_CPU_S 600 /* no world takes a second, but valgrind and sanitizers are slow */
 /* These functions return false if the world could not be run or was interrupted. campaign_play
- * leaves `needs` unknown, and campaign_needs determines it if it can. `probes` and `conduct` may be
+ * leaves `needs` unknown, and campaign_needs determines it if it can by that wall time. `probes` and `conduct` may be
  * NULL. */
 bool campaign_play(const struct random_ask *ask, struct bytes *text,
                    struct campaign_outcome *outcome, campaign_probes *probes,
                    struct campaign_conduct *conduct);
 bool campaign_needs(const struct random_ask *ask, struct bytes *text,
-                    struct campaign_outcome *outcome);
+                    struct campaign_outcome *outcome, uint64_t deadline_us);
 /* Like campaign_play, but never runs the world twice. */
 bool campaign_watch(const struct random_ask *ask, struct bytes *text,
                     struct campaign_outcome *outcome, struct campaign_conduct *conduct);

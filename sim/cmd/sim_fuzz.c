@@ -4,12 +4,12 @@
 #include "command/json.h"
 #include "sim/campaign/html.h"
 #include "sim/campaign/save.h"
+#include "sim/campaign/save_finding.h"
 #include "sim/cmd/sim_fuzz_options.h"
 #include "sim/cmd/sim_run.h"
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
 #include "sim/report/evidence.h"
-#include "sim/report/shrunk.h"
 #include "sim/report/story.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
@@ -40,6 +40,13 @@ struct slot {
     campaign_probes probes[];
 };
 
+static uint64_t deadline_us(const struct campaign *campaign)
+{
+    const uint64_t budget_us = campaign->settings->budget_us;
+
+    return budget_us == 0 ? UINT64_MAX : campaign->start_us + budget_us;
+}
+
 /* ---- in a worker ---- */
 
 static bool play(void *context, uint64_t task, void *room)
@@ -60,7 +67,7 @@ static bool play(void *context, uint64_t task, void *room)
     ask = campaign_only(&ask, outcome->only);
     return !campaign_is_finding(outcome) || settings->plain ||
            known_find(&settings->known, outcome) < settings->known.count ||
-           campaign_needs(&ask, &campaign->text, outcome) || stop_asked();
+           campaign_needs(&ask, &campaign->text, outcome, deadline_us(campaign)) || stop_asked();
 }
 
 /* ---- progress ---- */
@@ -112,9 +119,9 @@ static void progress(struct campaign *campaign, bool last)
 
 /* The faults that a world needs for an expected loss. Computed once for
  * each kind of finding. */
-static uint64_t needs_of(const struct campaign_settings *settings,
-                         const struct campaign_outcome *outcome)
+static uint64_t needs_of(const struct campaign *campaign, const struct campaign_outcome *outcome)
 {
+    const struct campaign_settings *settings = campaign->settings;
     struct random_ask ask = settings->ask;
     struct campaign_outcome copy = *outcome;
     struct mem_heap heap;
@@ -124,18 +131,20 @@ static uint64_t needs_of(const struct campaign_settings *settings,
         mem_heap_init(&heap, UINT64_MAX);
         bytes_init(&text, &heap.mem);
         ask.seed = outcome->seed;
-        (void)campaign_needs(&ask, &text, &copy);
+        (void)campaign_needs(&ask, &text, &copy, deadline_us(campaign));
         bytes_drop(&text);
     }
     return copy.needs;
 }
 
-/* Print and then save the first finding of a kind. */
+/* Print and save the first finding of a kind. The story of programs waits for their shrunk world,
+ * because the reported one has dozens of faults. */
 static void tell_kind(struct campaign *campaign, struct campaign_kind *kind)
 {
     const struct campaign_settings *settings = campaign->settings;
     bool violates = run_is_failure(kind->result) && kind->result != RUN_INVALID;
-    char world[CAMPAIGN_AGAIN_BYTES];
+    const bool saves = settings->save != NULL && kind->result != RUN_UNDECIDED;
+    const bool waits = saves && settings->ask.traits.runs_are_costly;
     char title[CAMPAIGN_TITLE_BYTES];
 
     kind->told = !settings->json && !settings->quiet;
@@ -146,19 +155,19 @@ static void tell_kind(struct campaign *campaign, struct campaign_kind *kind)
                : kind->result == RUN_INVALID ? " has no verdict:"
                                              : ":",
                campaign_put_title(kind->name, &kind->story, title));
-        campaign_kind_print_story(stdout, &campaign->report, kind);
+        if (!waits) {
+            campaign_kind_print_story(stdout, &campaign->report, kind);
+        }
         fflush(stdout);
     }
-    campaign_options_again(campaign->report.world, kind->only, world);
-    if (settings->save != NULL && kind->result != RUN_UNDECIDED) {
-        campaign_save(&settings->ask, world, settings->save, (uint32_t)settings->jobs, kind);
+    if (saves) {
+        campaign_save(settings, &campaign->report, kind, !kind->died);
         campaign->error =
             kind->file[0] == 0 && kind->result == RUN_GOOD ? CLI_USAGE : campaign->error;
     }
     if (kind->told) {
-        if (kind->file[0] != 0 && settings->ask.traits.runs_are_costly) {
-            cli_shrunk_print(stdout, kind->file,
-                             !kind->rough && kind->needs == CAMPAIGN_NEEDS_UNKNOWN);
+        if (waits) {
+            campaign_kind_print_story(stdout, &campaign->report, kind);
         }
         campaign_kind_print_replay(stdout, &campaign->report, kind);
         fflush(stdout);
@@ -186,7 +195,7 @@ static void finding(struct campaign *campaign, const struct campaign_outcome *ou
     }
     kind->first_seed = outcome->seed;
     kind->result = outcome->lost ? RUN_GOOD : outcome->result;
-    kind->needs = needs_of(settings, outcome);
+    kind->needs = needs_of(campaign, outcome);
     kind->view = settings->view;
     kind->only = outcome->only;
     kind->died = outcome->died;
@@ -278,7 +287,7 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
     if (ferror(stdout) != 0 || (settings->findings != 0 && report->found >= settings->findings)) {
         return false;
     }
-    if (settings->budget_us == 0 || cli_wall_us() - campaign->start_us <= settings->budget_us) {
+    if (cli_wall_us() <= deadline_us(campaign)) {
         return true;
     }
     report->timed_out = settings->seeds_given && outcome->seed < settings->last;

@@ -119,17 +119,6 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_JUNIT] = JUNIT_OPTION,
 };
 
-static bool take_known(struct campaign_settings *settings, const char *path)
-{
-    const size_t len = strlen(settings->known_options);
-    struct text options;
-
-    text_init(&options, settings->known_options + len, sizeof(settings->known_options) - len);
-    text_str(&options, " --known ");
-    cli_shell_word(&options, path);
-    return known_read(path, &settings->known);
-}
-
 static bool option_set(struct campaign_settings *settings, enum fuzz_option option,
                        const char *value)
 {
@@ -168,7 +157,7 @@ static bool option_set(struct campaign_settings *settings, enum fuzz_option opti
     case FUZZ_FINDINGS:
         return cli_number("findings", value, 1, UINT32_MAX, &settings->findings);
     case FUZZ_KNOWN:
-        return take_known(settings, value);
+        return campaign_take_known(value, &settings->known, settings->known_options);
     case FUZZ_BUDGET:
         return cli_time("budget", value, &settings->budget_us);
     case FUZZ_JOBS:

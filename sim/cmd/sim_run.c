@@ -147,15 +147,15 @@ static void print_workload(const struct sim_run *settings, const struct scenario
 }
 
 /* Only the file's own seed replays a saved finding. */
-static void compare_saved(const struct scenario *scenario, struct saved_replay replay)
+static void compare_saved(const struct scenario *scenario, uint64_t seed, uint64_t fingerprint)
 {
     uint64_t first = 0;
     uint64_t last = 0;
 
     (void)cli_seeds_of(scenario, &first, &last);
-    if (replay.seed == first && first == last && !stop_asked()) {
+    if (seed == first && first == last && !stop_asked()) {
         fflush(stdout);
-        saved_compare(scenario, &replay);
+        saved_compare(scenario, fingerprint);
     }
 }
 
@@ -225,7 +225,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
         cli_report_closing(stdout, scenario->file, &report, wall_us);
     }
     if (sum != NULL) {
-        compare_saved(scenario, (struct saved_replay){seed, report.fingerprint, result == CLI_OK});
+        compare_saved(scenario, seed, report.fingerprint);
     }
     result = cli_worse(conclude_one(settings, scenario, &report), keep.failed ? CLI_USAGE : CLI_OK);
     if (view != NULL && !cli_view(&settings->view, view, run, &report)) {
@@ -382,7 +382,7 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
     }
     if (first == last && result.broken == NULL && result.death[0] == 0) {
         compare_saved(scenario,
-                      (struct saved_replay){first, result.last_fingerprint, result.failed == 0});
+                      first, result.last_fingerprint);
     }
     if (junit_details() != NULL && result.broken == NULL) {
         print_seeds(junit_details(), &seeds, &result);

@@ -232,6 +232,8 @@ static int shrink_file(struct settings *settings, const struct scenario *scenari
         fprintf(cli_message(), "%s: note: the result does not have the line `must fail`\n",
                 settings->file);
     }
+    options.own_workload = saved_nearby_rules(scenario).own_workload;
+    shrunk.own_workload = options.own_workload;
     options.seed = settings->seed;
     shrunk.seed = settings->seed;
     watch.file = &shrunk;

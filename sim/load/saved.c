@@ -5,18 +5,21 @@
 #include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/programs/programs.h"
+#include "sim/scenario/violated.h"
 
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
-#define NEEDS "# The replay needs: "
-#define RATE  "# Other seeds that fail in the same way: "
+#define NEEDS            "# The replay needs: "
+#define RATE             "# Nearby worlds that fail in the same way: "
+#define WORLDS           "# Nearby worlds that a fix must pass: "
+#define OLD_RATE         "# Other seeds that fail in the same way: " /* up to release 0.7 */
+#define UNUSUAL          "# No run has failed without these kinds of faults:"
+#define EXPLORED         "# Found by `sim explore` in "
+#define EXPLORED_FAILURE "# Failure: "
 
-/* With this many failures to be expected, a bug that is still there shows in 95 % of all tries. */
-#define FAILURES_EXPECTED 3u
-#define SEEDS_LEAST       10u
-#define SEEDS_UNMEASURED  100u
+#define COUNT_MAX 1000000u
 
 struct span saved_comment(const struct scenario *scenario, const char *start)
 {
@@ -154,61 +157,157 @@ void saved_put_command(const char *file, struct text *command)
 
 /* ---- what it gives ---- */
 
-void saved_put_rate(FILE *out, uint32_t failures, uint32_t seeds)
-{
-    if (seeds > 0) {
-        fprintf(out, RATE "%u of %u.\n", failures, seeds);
-    }
-}
-
-static void note_luck(const struct scenario *scenario, uint64_t seed)
-{
-    struct span rest = saved_comment(scenario, RATE);
-    uint64_t failures = 0;
-    uint64_t seeds = 0;
-    uint64_t enough = SEEDS_UNMEASURED;
-    char room[CLI_TESTED_BYTES + PATH_MAX];
-    struct text note;
-
-    text_init(&note, room, sizeof(room));
-    text_str(&note,
-             "note: this pass may only be luck, because the finding depends on its schedule");
-    if (text_parse_u64(take_word(&rest), &failures) == ERR_OK && span_is(take_word(&rest), "of") &&
-        text_parse_u64(take_word(&rest), &seeds) == ERR_OK && failures <= seeds && seeds < 10000) {
-        /* The sample is small, so assume half of its rate. */
-        enough = 2ull * FAILURES_EXPECTED * seeds / (failures == 0 ? 1 : failures);
-        text_format(&note, " (%u of %u other seeds failed when it was saved)", (unsigned)failures,
-                    (unsigned)seeds);
-    }
-    if (seed == 0 && failures == seeds) {
-        return;
-    }
-    text_format(&note, "; to confirm a fix, run: %s ", cli_again("run"));
-    cli_shell_word(&note, scenario->file);
-    text_format(&note, " --seeds 1..%u", (unsigned)(enough < SEEDS_LEAST ? SEEDS_LEAST : enough));
-    cli_error(scenario->file, room);
-}
-
 bool saved_is_compared(const struct scenario *scenario)
 {
     return scenario->traits.has_commands && saved_comment(scenario, SAVED_FINGERPRINT).len > 0;
 }
 
-void saved_compare(const struct scenario *scenario, const struct saved_replay *replay)
+void saved_compare(const struct scenario *scenario, uint64_t fingerprint)
 {
     struct span rest = saved_comment(scenario, SAVED_FINGERPRINT);
     uint64_t saved;
 
-    if (!saved_is_compared(scenario) || text_parse_hex(take_word(&rest), &saved) != ERR_OK) {
-        return;
-    }
-    if (saved != replay->fingerprint) {
+    if (saved_is_compared(scenario) && text_parse_hex(take_word(&rest), &saved) == ERR_OK &&
+        saved != fingerprint) {
         fprintf(cli_message(),
                 "%s: note: this replay differs from the saved run: its fingerprint is %016llx "
                 "instead of %016llx\n",
-                scenario->file, (unsigned long long)replay->fingerprint, (unsigned long long)saved);
+                scenario->file, (unsigned long long)fingerprint, (unsigned long long)saved);
     }
-    if (replay->passed) { /* the saved run has failed, so some dependency has changed */
-        note_luck(scenario, replay->seed);
+}
+
+/* ---- what it has violated ---- */
+
+/* A comment of the user's may also begin with "Violates", so the origin must be there too. */
+struct span saved_violation(const struct scenario *scenario)
+{
+    if (scenario->must != NULL || saved_comment(scenario, "# Found by ").len +
+                                          saved_comment(scenario, "# Shrunk from ").len +
+                                          saved_comment(scenario, NEEDS).len ==
+                                      0) {
+        return span_text("");
     }
+    return saved_comment(scenario, saved_comment(scenario, EXPLORED).len > 0 ? EXPLORED_FAILURE
+                                                                             : SAVED_VIOLATES);
+}
+
+bool saved_is_violated_again(struct span violated, const struct run_report *report)
+{
+    if (!run_is_failure(report->result)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < report->verdict_count; i++) {
+        if (report->verdicts[i].mark == RUN_FAILED &&
+            violated_is_line(violated, report->verdicts[i].line)) {
+            return true;
+        }
+    }
+    if (report->found) {
+        const char *why = report->finding.why;
+
+        /* The line number and the values of a guest's assertion change with its code. */
+        return violated_is(violated, report->finding.assertion ? span_make(why, strcspn(why, ":"))
+                                                               : span_text(report->finding.check));
+    }
+    return violated_is(violated, span_text(report->stuck_line != 0 ? "progress" : report->defect));
+}
+
+bool saved_is_judged(const struct scenario *scenario, const struct evidence *evidence)
+{
+    const struct guest *guest = scenario->guest;
+
+    /* A fixed program never reports an assertion that must be unreachable. */
+    if (violated_is(scenario->violated, span_text(OUTPUT_ASSERTION_CHECK))) {
+        return true;
+    }
+    for (uint32_t i = 0; i < guest->check_count && i < EVIDENCE_CHECKS; i++) {
+        if (violated_is(scenario->violated, span_text(guest->checks[i].name))) {
+            return evidence->judged[i].all > 0;
+        }
+    }
+    return true; /* an expectation is an obligation of each run */
+}
+
+void saved_put_unusual(FILE *out, uint32_t unusual)
+{
+    if (unusual == 0) {
+        return;
+    }
+    fputs(UNUSUAL, out);
+    for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
+        if ((unusual >> i & 1) != 0) {
+            fprintf(out, " %s", run_unusual_faults[i].kind);
+        }
+    }
+    fputs(".\n", out);
+}
+
+uint32_t saved_unusual(const struct scenario *scenario)
+{
+    uint32_t unusual = 0;
+
+    for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
+        unusual |= span_contains(saved_comment(scenario, UNUSUAL), run_unusual_faults[i].kind)
+                       ? 1u << i
+                       : 0;
+    }
+    return unusual;
+}
+
+/* ---- its nearby worlds ---- */
+
+void saved_put_plan(FILE *out, struct saved_plan plan)
+{
+    if (plan.rate.tried > 0) {
+        fprintf(out, RATE "%u of %u.\n" WORLDS "%u.\n", plan.rate.failed, plan.rate.tried,
+                plan.worlds);
+    }
+}
+
+static bool take_count(struct span *rest, uint32_t *count)
+{
+    uint64_t number;
+
+    *rest = text_trim(*rest);
+    if (text_parse_u64(take_word(rest), &number) != ERR_OK || number > COUNT_MAX) {
+        return false;
+    }
+    *count = (uint32_t)number;
+    return true;
+}
+
+struct saved_plan saved_plan(const struct scenario *scenario)
+{
+    struct span rest = saved_comment(scenario, RATE);
+    struct saved_plan plan = {0};
+
+    rest = rest.len > 0 ? rest : saved_comment(scenario, OLD_RATE);
+    if (!take_count(&rest, &plan.rate.failed) || !span_is(take_word(&rest), "of") ||
+        !take_count(&rest, &plan.rate.tried) || plan.rate.failed > plan.rate.tried) {
+        plan.rate = (struct nearby_rate){0};
+    }
+    plan.worlds = nearby_count(plan.rate, 0);
+    rest = saved_comment(scenario, WORLDS);
+    if (rest.len > 0 && !take_count(&rest, &plan.worlds)) {
+        fprintf(cli_message(),
+                "%s: note: the comment with the number of nearby worlds has no number from 0 to "
+                "%u, so %u run\n",
+                scenario->file, COUNT_MAX, plan.worlds);
+    }
+    return plan;
+}
+
+struct nearby_rules saved_nearby_rules(const struct scenario *scenario)
+{
+    struct span rest = saved_comment(scenario, SAVED_FAILED_AT);
+    struct nearby_rules rules = {.violated = saved_violation(scenario)};
+    int64_t failed_us;
+
+    rules.own_workload = rules.violated.len == 0 || saved_comment(scenario, EXPLORED).len > 0 ||
+                         saved_comment(scenario, SAVED_OWN_WORKLOAD).len > 0;
+    /* A checker judges the end of the run, which must then stay where it is. */
+    if (checker_command() == NULL && scn_read_time(take_word(&rest), false, &failed_us)) {
+        rules.failed_us = (uint64_t)failed_us;
+    }
+    return rules;
 }

@@ -182,6 +182,9 @@ struct scenario *cli_scenario(const char *typed, bool warnings)
         scenario_drop(scenario);
         return NULL;
     }
+    if (scenario->traits.has_programs) {
+        scenario->violated = saved_violation(scenario);
+    }
     return scenario;
 }
 

@@ -6,7 +6,6 @@
 #include "sim/load/host.h"
 #include "sim/load/saved.h"
 #include "sim/report/page.h"
-#include "sim/report/story.h"
 #include "sim/search/shrink/shrink.h"
 
 #include <inttypes.h>
@@ -45,19 +44,52 @@ static void put_needs(FILE *out, struct span text)
     scenario_drop(scenario);
 }
 
-void cli_shrunk_put_needs(struct span text, struct bytes *out)
+static void put_origin(FILE *out, const struct cli_shrunk *shrunk, const char *violated)
 {
-    char *comment = NULL;
-    size_t len = 0;
-    FILE *memory = open_memstream(&comment, &len);
+    fputs("# ", out);
+    put_comment_words(out, shrunk->how);
+    fputc(' ', out);
+    put_comment_words(out, shrunk->from);
+    if (shrunk->seed != 0) {
+        fprintf(out, ", seed %llu", (unsigned long long)shrunk->seed);
+    }
+    fputs(".\n" SAVED_VIOLATES, out);
+    put_comment_words(out, violated);
+    fputc('\n', out);
+}
 
-    if (memory != NULL) {
-        put_needs(memory, text);
+static void put_replay(FILE *out, const struct cli_shrunk *shrunk, struct span text)
+{
+    if (shrunk->own_workload && cli_traits().has_programs && span_contains(text, "\nworkload ")) {
+        fputs(SAVED_OWN_WORKLOAD "because you have chosen them.\n", out);
     }
-    if (memory != NULL && fclose(memory) == 0) {
-        bytes_raw(out, comment, len);
+    if (shrunk->has_reported) {
+        fputs(SAVED_HAS_REPORTED SAVED_REPORTED_ENDING "\n", out);
     }
-    free(comment);
+    put_needs(out, text);
+}
+
+void cli_whole_put_comments(const struct cli_shrunk *origin, const struct cli_whole *whole,
+                            struct span text, struct bytes *out)
+{
+    char *comments = NULL;
+    size_t len = 0;
+    FILE *memory = open_memstream(&comments, &len);
+
+    if (memory == NULL) {
+        out->failed = true;
+        return;
+    }
+    if (whole->violated != NULL) {
+        put_origin(memory, origin, whole->violated);
+        fprintf(memory, SAVED_FAILED_AT "%" PRIu64 "ms. ", whole->failed_us / 1000);
+        put_comment_words(memory, whole->message);
+        fputc('\n', memory);
+    }
+    put_replay(memory, origin, text);
+    out->failed = fclose(memory) != 0 || out->failed;
+    bytes_raw(out, comments, len);
+    free(comments);
 }
 
 static void save_depends(const char *path, struct span text, uint64_t seed, bool runs)
@@ -79,21 +111,11 @@ void cli_shrunk_save_programs(const char *path, struct span text)
 static void put_comments(FILE *memory, const struct cli_shrunk *shrunk,
                          const struct shrink_report *report, bool draft)
 {
-    fputs("# ", memory);
-    put_comment_words(memory, shrunk->how);
-    fputc(' ', memory);
-    put_comment_words(memory, shrunk->from);
-    if (shrunk->seed != 0) {
-        fprintf(memory, ", seed %llu", (unsigned long long)shrunk->seed);
-    }
-    fputs(".\n# Violates ", memory);
-    put_comment_words(memory, report->what);
+    put_origin(memory, shrunk, report->what);
     if (draft) {
-        fputs("\n# Shrinking has not finished; `sim shrink` can continue with this file.\n",
-              memory);
+        fputs("# Shrinking has not finished; `sim shrink` can continue with this file.\n", memory);
     } else {
-        fprintf(memory, "\n" SAVED_FINGERPRINT "%016llx.\n",
-                (unsigned long long)report->fingerprint);
+        fprintf(memory, SAVED_FINGERPRINT "%016llx.\n", (unsigned long long)report->fingerprint);
     }
     if (report->claim.made && report->claim.faulty > 0) {
         char room[120];
@@ -118,7 +140,10 @@ static void put_comments(FILE *memory, const struct cli_shrunk *shrunk,
                 "and losses.\n",
                 (unsigned long long)report->seed);
     }
-    saved_put_rate(memory, report->other_failures, report->other_seeds);
+    if (!draft) {
+        saved_put_plan(memory, (struct saved_plan){report->rate, report->nearby_count});
+        saved_put_unusual(memory, report->unusual);
+    }
 }
 
 /* The caller must free the result, whose `at` is NULL when out of memory. */
@@ -132,7 +157,7 @@ static struct cli_text make_file(const struct cli_shrunk *shrunk,
         return file;
     }
     put_comments(memory, shrunk, report, draft);
-    put_needs(memory, text);
+    put_replay(memory, shrunk, text);
     fwrite(text.at, 1, text.len, memory);
     if (fclose(memory) != 0) {
         free(file.at);
@@ -159,52 +184,26 @@ static bool is_shown(const struct scn_line *line)
            line->kind == SCN_BYZ;
 }
 
-static bool has_kind(const struct scenario *scenario, const char *kind)
+void cli_shrunk_print(FILE *out, const struct scenario *scenario)
 {
-    for (uint32_t i = 0; i < scenario->line_count; i++) {
-        const struct scn_action *action = scenario->lines[i].action;
-        const struct scn_verb *verb = action == NULL ? NULL : action->fault;
-        const char *own = verb == NULL         ? NULL
-                          : verb->kind != NULL ? verb->kind
-                                               : verb->wider_kinds[0];
-
-        if (own != NULL && strcmp(own, kind) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void cli_shrunk_print(FILE *out, const char *path, bool as_needs)
-{
-    struct cli_text file;
-    struct scenario *scenario =
-        cli_read(path, &file) ? parse(path, span_make(file.at, file.len)) : NULL;
+    const struct span places = saved_comment(scenario, SAVED_PLACES);
+    const struct span file = scenario->text;
     uint32_t count = 0;
 
-    for (uint32_t i = 0; scenario != NULL && i < scenario->line_count; i++) {
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
         count += is_shown(&scenario->lines[i]) ? 1 : 0;
     }
-    if (count > 0 && count <= SHOWN_LINES_MAX) {
-        const struct span places = saved_comment(scenario, SAVED_PLACES);
-
-        fprintf(out, "  shrunk to these lines%s%.*s:\n", places.len == 0 ? "" : ", in which ",
-                (int)places.len, (const char *)places.at);
-        for (size_t at = 0, from = 0, line = 0; at < file.len && line < scenario->line_count;
-             at++) {
-            if (file.at[at] == '\n' && is_shown(&scenario->lines[line++])) {
-                fprintf(out, "     %.*s\n", (int)(at - from), file.at + from);
-            }
-            from = file.at[at] == '\n' ? at + 1 : from;
-        }
+    if (count == 0 || count > SHOWN_LINES_MAX) {
+        return;
     }
-    for (const struct run_unusual *it = run_unusual_faults; it->kind != NULL; it++) {
-        if (as_needs && count > 0 && count <= SHOWN_LINES_MAX && has_kind(scenario, it->kind)) {
-            cli_story_print_need(out, it->kind);
+    fprintf(out, "  shrunk to these lines%s%.*s:\n", places.len == 0 ? "" : ", in which ",
+            (int)places.len, (const char *)places.at);
+    for (size_t at = 0, from = 0, line = 0; at < file.len && line < scenario->line_count; at++) {
+        if (file.at[at] == '\n' && is_shown(&scenario->lines[line++])) {
+            fprintf(out, "     %.*s\n", (int)(at - from), (const char *)file.at + from);
         }
+        from = file.at[at] == '\n' ? at + 1 : from;
     }
-    scenario_drop(scenario);
-    free(file.at);
 }
 
 bool cli_shrunk_write(const struct cli_shrunk *shrunk, const struct shrink_report *report,

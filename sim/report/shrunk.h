@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+struct scenario;
 struct shrink_report;
 struct cli_shrunk {
     const char *path;       /* NULL: standard output */
@@ -14,6 +15,8 @@ struct cli_shrunk {
     uint64_t seed;          /* 0: none */
     const char *view;       /* also write a view of its run to this file; may be NULL */
     bool alone;             /* see struct cli_page */
+    bool own_workload;      /* see struct nearby_rules */
+    bool has_reported;      /* the world from which it was shrunk is saved beside it */
 };
 /* Write the shrunk scenario, with a comment at the top that names its origin. Prints an error on
  * failure. */
@@ -24,10 +27,14 @@ void cli_shrunk_write_draft(const struct cli_shrunk *shrunk, const struct shrink
                             struct span text);
 /* Write the files that the replay of this scenario needs next to it, if it has programs. */
 void cli_shrunk_save_programs(const char *path, struct span text);
-/* Print the timed lines of a saved finding, if they are few. With `as_needs`, also point out its
- * unusual faults. */
-void cli_shrunk_print(FILE *out, const char *path, bool as_needs);
-/* Append the comment that names the programs and the checker of this scenario, if it has any. */
-void cli_shrunk_put_needs(struct span text, struct bytes *out);
+/* Print the timed lines of a saved finding, if they are few. */
+void cli_shrunk_print(FILE *out, const struct scenario *scenario);
+/* Append the comments for a world that has not been shrunk. `violated` is NULL if it has not failed. */
+struct cli_whole {
+    const char *violated, *message;
+    uint64_t failed_us;
+};
+void cli_whole_put_comments(const struct cli_shrunk *origin, const struct cli_whole *whole,
+                            struct span text, struct bytes *out);
 
 #endif

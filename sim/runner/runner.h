@@ -75,7 +75,6 @@ struct run_options {
     bool stop_at_failure;        /* end a run at its first failed expectation (loops over seeds) */
     uint64_t limit_us;           /* end the run at this time at the latest; 0: no limit */
     bool without_faults;         /* leave out every fault */
-    bool reviews_failure;        /* report the open obligations even if the run fails */
     bool record;                 /* record the data for the plot */
     bool elsewhere;              /* map the world at another base address */
     uint8_t fill;                /* the byte that fills new memory */

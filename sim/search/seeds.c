@@ -2,6 +2,7 @@
 #include "base/hash.h"
 #include "command/command.h"
 #include "sim/load/guests.h"
+#include "sim/load/saved.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/stop.h"
 
@@ -50,7 +51,7 @@ struct slot {
     uint64_t sim_us, seed, fingerprint;
     struct sim_counts counts;
     struct sometimes sometimes;
-    bool warned;
+    bool warned, again;
     struct obligations obligations;
     struct evidence evidence;
     struct workload_summary workload;
@@ -83,13 +84,15 @@ static bool play_seed(void *context, uint64_t task, void *room)
     if (report.interrupted && report.result == RUN_GOOD) {
         return false;
     }
-    *slot = (struct slot){.result = report.result,
-                          .sim_us = report.sim_us,
-                          .seed = options.seed,
-                          .fingerprint = report.fingerprint,
-                          .counts = report.counts,
-                          .evidence = report.evidence,
-                          .workload = report.workload};
+    *slot =
+        (struct slot){.result = report.result,
+                      .sim_us = report.sim_us,
+                      .seed = options.seed,
+                      .fingerprint = report.fingerprint,
+                      .again = saved_is_violated_again(run_scenario(loop->run)->violated, &report),
+                      .counts = report.counts,
+                      .evidence = report.evidence,
+                      .workload = report.workload};
     obligations_take(&slot->obligations, options.seed, &report);
     for (uint32_t i = 0; i < report.noop_count; i++) {
         slot->warned = slot->warned || report.noops[i].warning;
@@ -113,6 +116,7 @@ static void add_slot(struct loop *loop, const struct slot *slot)
     struct cli_seeds_result *result = loop->result;
     struct sometimes *sometimes = &loop->sometimes;
 
+    result->again = result->again || slot->again;
     result->sim_us += slot->sim_us;
     result->fingerprint += hash_u64(slot->fingerprint, slot->seed);
     result->last_fingerprint = slot->fingerprint;
@@ -216,9 +220,9 @@ void cli_seeds_play(struct run *run, const struct cli_seeds *seeds,
     }
     result->wall_us = cli_wall_us() - loop.start_us;
     result->interrupted = stop_asked() && result->failed == 0 && result->completed < plan.count;
-    /* After an interruption, a later seed might have seen it. */
+    /* After an interruption, a later seed might have seen it. A saved finding does not owe it. */
     for (uint32_t i = loop.sometimes.count; !result->interrupted && i-- > 0;) {
-        if (!loop.sometimes.seen[i]) {
+        if (!loop.sometimes.seen[i] && run_scenario(run)->violated.len == 0) {
             result->unseen++;
             result->unseen_line = loop.sometimes.lines[i];
         }

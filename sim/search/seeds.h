@@ -27,6 +27,7 @@ struct cli_seeds_result {
     uint64_t fingerprint; /* combines the fingerprints of all runs */
     uint64_t last_fingerprint;
     bool interrupted;     /* by a signal, after `completed` seeds */
+    bool again;           /* a saved finding of programs has violated the same as before */
     uint32_t unseen;      /* `sometimes` lines that no seed made true */
     uint32_t unseen_line; /* the first of them */
     struct obligations obligations;

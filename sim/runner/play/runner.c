@@ -390,8 +390,7 @@ void run_finish(struct run *run, struct run_report *report)
     if (report->result == RUN_NO_PROGRESS && report->claim.made && any_failed(run, true)) {
         report->result = RUN_VIOLATED; /* a claim covers liveness too */
     }
-    if ((report->result == RUN_GOOD || (run->options.reviews_failure && !run->failed)) &&
-        !report->inverted && !report->interrupted) {
+    if (report->result == RUN_GOOD && !report->inverted && !report->interrupted) {
         run_review(run);
         run_warn_died(run);
     }

@@ -12,7 +12,7 @@
 
 /* ---- running candidates ---- */
 
-static struct scenario *parse(struct shrink *shrink, struct span bytes)
+struct scenario *shrink_parse(struct shrink *shrink, struct span bytes)
 {
     const struct scn_setting setting = {shrink->options->guests, shrink->options->guest_count,
                                         shrink->traits};
@@ -21,6 +21,7 @@ static struct scenario *parse(struct shrink *shrink, struct span bytes)
     if (scenario_parse_in(&setting, shrink->file, bytes, &scenario) == ERR_OK &&
         scenario->error_count == 0) {
         scenario->release = shrink->release;
+        scenario->servers_only = shrink->servers_only;
         return scenario;
     }
     shrink->memory_failed = shrink->memory_failed || scenario == NULL;
@@ -30,7 +31,8 @@ static struct scenario *parse(struct shrink *shrink, struct span bytes)
 
 bool shrink_may_run(struct shrink *shrink)
 {
-    struct shrink_state state = {.runs = shrink->report->runs, .lines = shrink->text.count};
+    struct shrink_state state = {
+        .runs = shrink->report->runs, .lines = shrink->text.count, .measures = shrink->measures};
 
     if (shrink->stop || shrink->memory_failed) {
         return false;
@@ -142,6 +144,8 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
         run_play(run, &options, &report);
     }
     shrink_sign(scenario, &report, signature);
+    signature->known = shrink->options->is_known != NULL &&
+                       shrink->options->is_known(shrink->options->context, scenario, &report);
     shrink->until_us = shrink_time(&report);
     shrink_describe(&report, signature, shrink->report);
     if (into != NULL) {
@@ -157,7 +161,7 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
 
 struct shrink_signature shrink_result_of(struct shrink *shrink, struct span text)
 {
-    struct scenario *scenario = parse(shrink, text);
+    struct scenario *scenario = shrink_parse(shrink, text);
     struct shrink_signature signature = {.result = RUN_GOOD};
     struct shrink_report report = *shrink->report;
     uint64_t until_us = shrink->until_us;
@@ -224,7 +228,7 @@ const struct scn_line *shrink_line(struct shrink *shrink, uint32_t at)
     static const struct scn_line blank = {.kind = SCN_BLANK};
 
     if (shrink->parsed == NULL) {
-        shrink->parsed = parse(shrink, shrink_join(shrink, &shrink->text));
+        shrink->parsed = shrink_parse(shrink, shrink_join(shrink, &shrink->text));
     }
     return shrink->parsed == NULL || at >= shrink->parsed->line_count ? &blank
                                                                       : &shrink->parsed->lines[at];
@@ -250,10 +254,45 @@ static void tell_improved(struct shrink *shrink)
     bytes_drop(&text);
 }
 
+static void add_stage(struct shrink *shrink)
+{
+    struct shrink_stage *stage = mem_get(&shrink->bump.mem, sizeof(*stage));
+    struct span *lines = mem_get(&shrink->bump.mem, (shrink->text.count + 1) * sizeof(*lines));
+
+    if (stage == NULL || lines == NULL) {
+        shrink->memory_failed = true;
+        return;
+    }
+    *stage = (struct shrink_stage){
+        .earlier = shrink->stage, .text.lines = lines, .rotation = shrink->rotation};
+    copy_text(&stage->text, &shrink->text);
+    memcpy(stage->places, shrink->report->places, sizeof(stage->places));
+    shrink->stage = stage;
+}
+
+void shrink_restore(struct shrink *shrink, const struct shrink_stage *stage)
+{
+    if (stage == shrink->stage) {
+        return;
+    }
+    shrink->stage = stage;
+    shrink->rotation = stage->rotation;
+    memcpy(shrink->report->places, stage->places, sizeof(stage->places));
+    set_text(shrink, &stage->text);
+    (void)shrink_line(shrink, 0); /* parses the text */
+    if (shrink->parsed != NULL) {
+        play(shrink, shrink->parsed, &(struct shrink_signature){0},
+             &(struct measured){.course = shrink->course}, 0);
+    }
+}
+
 static void keep(struct shrink *shrink, const struct shrink_text *text,
                  const struct shrink_size *size)
 {
     set_text(shrink, text);
+    if (shrink->traits.runs_are_costly) {
+        add_stage(shrink);
+    }
     shrink->fits = fits(shrink, size);
     if (shrink->fits) {
         copy_text(&shrink->fitting, text);
@@ -290,7 +329,7 @@ bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool ex
     const struct shrink_report before = *report;
     const uint64_t until_us = shrink->until_us;
     const uint64_t longest_us = limit_us(shrink);
-    struct scenario *scenario = parse(shrink, shrink_join(shrink, text));
+    struct scenario *scenario = shrink_parse(shrink, shrink_join(shrink, text));
     struct shrink_signature signature;
     struct measured measured = {.course = &trial->course};
     /* If more lines do nothing, for example because their client was removed, it fails for another
@@ -407,6 +446,12 @@ static void text_add(struct shrink *shrink, struct shrink_text *text, struct spa
         shrink->memory_failed = shrink->memory_failed || text->lines[text->count].at == NULL;
         text->count++;
     }
+}
+
+void shrink_set_spare(struct shrink *shrink, struct span bytes)
+{
+    shrink->spare.count = 0;
+    text_add(shrink, &shrink->spare, bytes, NULL);
 }
 
 /* Write the seed into the fuzz line; a text without one gets one. */
@@ -681,8 +726,7 @@ static void reduce_frozen(struct shrink *shrink, const struct scenario *scenario
         struct span faultless =
             bump_copy(&shrink->bump, shrink_faultless(shrink, scenario, &shrink->text));
 
-        shrink->spare.count = 0;
-        text_add(shrink, &shrink->spare, faultless, NULL);
+        shrink_set_spare(shrink, faultless);
         (void)shrink_try(shrink, &shrink->spare);
     }
     shrink->frozen = true;
@@ -703,7 +747,7 @@ static void shrink_all(struct shrink *shrink, struct bytes *bare)
     bytes_clear(bare);
     all = shrink_join(shrink, &shrink->text);
     bytes_raw(bare, all.at, all.len);
-    scenario = parse(shrink, bytes_span(bare));
+    scenario = shrink_parse(shrink, bytes_span(bare));
     if (scenario == NULL) {
         return;
     }
@@ -730,7 +774,7 @@ static void shrink_all(struct shrink *shrink, struct bytes *bare)
 /* Print the result, and run the printed text. Returns false if it does not fail in the same way. */
 static bool finish(struct shrink *shrink, struct bytes *out)
 {
-    struct scenario *last = parse(shrink, shrink_join(shrink, &shrink->text));
+    struct scenario *last = shrink_parse(shrink, shrink_join(shrink, &shrink->text));
     struct shrink_signature signature = {.result = RUN_GOOD};
     struct measured measured = {0};
 
@@ -741,7 +785,7 @@ static bool finish(struct shrink *shrink, struct bytes *out)
     scenario_print(last, out);
     scenario_add_release(last, out);
     scenario_drop(last);
-    last = parse(shrink, bytes_span(out));
+    last = shrink_parse(shrink, bytes_span(out));
     if (last == NULL) {
         return false;
     }
@@ -750,9 +794,6 @@ static bool finish(struct shrink *shrink, struct bytes *out)
     shrink->report->fingerprint = measured.fingerprint;
     shrink->report->seed = shrink_seed_of(last);
     shrink->report->needs_seed = shrink->report->seed != 0;
-    if (shrink->traits.runs_are_costly && shrink_same(&signature, &shrink->signature)) {
-        shrink_measure_rate(shrink, last);
-    }
     scenario_drop(last);
     return shrink_same(&signature, &shrink->signature);
 }
@@ -760,6 +801,8 @@ static bool finish(struct shrink *shrink, struct bytes *out)
 static void text_again(struct shrink *shrink, struct span bare)
 {
     shrink->report->places[0] = 0;
+    shrink->report->rate = (struct nearby_rate){0};
+    shrink->report->unusual = 0;
     shrink->text.count = 0;
     text_add(shrink, &shrink->text, bare, NULL);
 }
@@ -769,6 +812,7 @@ enum err shrink_scenario(const struct scenario *scenario, const struct shrink_op
 {
     struct shrink shrink = {.file = scenario->file,
                             .release = scenario->release,
+                            .servers_only = scenario->servers_only,
                             .traits = scenario->traits,
                             .report = report};
     struct scenario *copy = NULL;
@@ -782,7 +826,7 @@ enum err shrink_scenario(const struct scenario *scenario, const struct shrink_op
     }
     bytes_init(&bare, &shrink.heap.mem);
     scenario_print(scenario, &bare);
-    copy = parse(&shrink, bytes_span(&bare));
+    copy = shrink_parse(&shrink, bytes_span(&bare));
     if (copy != NULL) {
         bytes_clear(&bare);
         print_bare(copy, &bare);
@@ -790,8 +834,8 @@ enum err shrink_scenario(const struct scenario *scenario, const struct shrink_op
         shrink_all(&shrink, &bare);
     }
     report->stopped = shrink.stop;
-    if (report->fails && shrink.traits.runs_are_costly) {
-        shrink_waive_idle(&shrink);
+    if (report->fails && shrink.traits.runs_are_costly && !shrink.memory_failed) {
+        shrink_choose_robust(&shrink);
     }
     /* Ctrl-C may end a checker in the first attempt. */
     for (uint32_t attempt = 0; report->fails && !finished && attempt < 2; attempt++) {

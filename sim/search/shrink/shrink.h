@@ -14,10 +14,12 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "sim/runner/runner.h"
+#include "sim/search/nearby/nearby.h"
 
 struct shrink_state {
     uint64_t runs;  /* so far */
     uint32_t lines; /* of the smallest file so far */
+    bool measures;  /* the file is shrunk, and the runs count how often it fails */
 };
 
 struct shrink_tasks {
@@ -25,6 +27,7 @@ struct shrink_tasks {
     size_t slot_bytes;
     void *context;
     bool (*work)(void *context, uint32_t task, void *slot);
+    bool *results; /* if not NULL, all tasks run, and this gets what each has returned */
 };
 
 struct shrink_report;
@@ -34,7 +37,13 @@ struct shrink_options {
     uint32_t guest_count;
     const char *const *guards; /* see struct random_maker; may be NULL */
     bool may_grow;             /* prefer explicit faults, even if the result is longer */
-    bool generated; /* the scenario is a random world, so it should pass without its faults */
+    bool generated;    /* the scenario is a random world, so it should pass without its faults */
+    bool own_workload; /* see struct nearby_rules */
+    /* True for a failure that no candidate may have. May be NULL. */
+    bool (*is_known)(void *context, const struct scenario *scenario,
+                     const struct run_report *report);
+    /* The CPU time of all runs so far. May be NULL. */
+    uint64_t (*spent_us)(void *context);
     /* Called before each run; false: stop with the result so far. May be NULL. */
     bool (*may_continue)(void *context, const struct shrink_state *state);
     /* Call `work` for the tasks 0 to count - 1, possibly in other
@@ -54,8 +63,10 @@ struct shrink_report {
     uint64_t runs;
     uint32_t lines_before, lines; /* without blank lines and comments, with the line for the seed */
     uint64_t seed;                /* seed to run the result with; 0: none */
-    uint32_t other_seeds,
-        other_failures; /* with programs: those tried, and those that fail alike */
+    /* Only with programs: */
+    struct nearby_rate rate;
+    uint32_t nearby_count; /* the worlds that a fix must pass */
+    uint32_t unusual;      /* bit i: it has not failed in any run without run_unusual_faults[i] */
     enum run_result result;
     char what[256];   /* in words: the check and what it found */
     char places[200]; /* "n1 is now n2, n2 is now n1", or empty */

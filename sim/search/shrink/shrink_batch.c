@@ -9,6 +9,9 @@ uint32_t shrink_first(const struct shrink *shrink, const struct shrink_tasks *ta
     if (options->first != NULL) {
         return options->first(options->context, tasks, slot);
     }
+    for (; tasks->results != NULL && first < tasks->count; first++) {
+        tasks->results[first] = tasks->work(tasks->context, first, slot);
+    }
     while (first < tasks->count && !tasks->work(tasks->context, first, slot)) {
         first++;
     }
@@ -39,8 +42,11 @@ uint32_t shrink_try_first(struct shrink *shrink, uint32_t count, shrink_writer *
     if (count == 0 || !shrink_may_run(shrink)) {
         return count;
     }
-    first =
-        shrink_first(shrink, &(struct shrink_tasks){count, sizeof(trial), &batch, judge}, &trial);
+    first = shrink_first(
+        shrink,
+        &(struct shrink_tasks){
+            .count = count, .slot_bytes = sizeof(trial), .context = &batch, .work = judge},
+        &trial);
     shrink->report->runs += first < count ? first : first - 1;
     if (first < count) {
         write(context, first);

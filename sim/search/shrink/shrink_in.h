@@ -12,6 +12,8 @@ struct shrink_signature {
     enum run_result result;
     char words[256]; /* name of the check, assertion, expectation, or the line that waits */
     char why[200];   /* of an expectation, without digits: "s is down" is not "s does not serve" */
+    uint64_t title;  /* a hash of the other parts of the title of its group */
+    bool known;      /* see shrink_options.is_known */
     /* For a guest with a claim, these must not grow. Otherwise a finding could shrink to too many
      * faulty servers, to a stopped server that is no longer faulty, or to an endless partition. */
     bool lost;
@@ -39,12 +41,21 @@ struct shrink_trial {
     struct shrink_course course; /* only with programs */
 };
 
+/* A text that has failed, and to which the shrinker can return. */
+struct shrink_stage {
+    const struct shrink_stage *earlier;
+    struct shrink_text text;
+    uint32_t rotation;
+    char places[sizeof((struct shrink_report){0}.places)];
+};
+
 struct shrink {
     struct traits traits; /* of the given scenario */
     const struct shrink_options *options;
     struct shrink_report *report;
     const char *file;
     const char *release; /* of every candidate; its line is not among those that are shrunk */
+    bool servers_only;   /* the same */
     struct bump bump;    /* lines and arrays of lines, until the end */
     struct mem_heap heap;
     struct bytes bytes; /* the candidate being run */
@@ -76,7 +87,9 @@ struct shrink {
     /* By so many places the nodes have moved from the original to `text`, and from there to a
      * candidate of shrink_steps. */
     uint32_t rotation, spare_rotation;
-    struct shrink_course *course; /* of `text`, only with programs */
+    struct shrink_course *course;     /* of `text`, only with programs */
+    const struct shrink_stage *stage; /* the same */
+    bool measures;                    /* see struct shrink_state */
     bool stop;
     bool memory_failed;
 };
@@ -119,6 +132,10 @@ struct span shrink_faultless(struct shrink *shrink, const struct scenario *scena
 /* True if the run failed because something did not happen. */
 bool shrink_is_missed(const struct run_report *report);
 
+/* NULL if it has errors. The caller drops it. */
+struct scenario *shrink_parse(struct shrink *shrink, struct span bytes);
+/* Set shrink->spare to these lines. */
+void shrink_set_spare(struct shrink *shrink, struct span bytes);
 /* Run a text that is no candidate. One that cannot be parsed passes. */
 struct shrink_signature shrink_result_of(struct shrink *shrink, struct span text);
 /* Run the candidate `text`. If it fails in the same way, make it the current text and return
@@ -184,10 +201,16 @@ bool shrink_steps(struct shrink *shrink, uint32_t from);
 void shrink_describe_places(struct shrink *shrink);
 /* Replace each trigger without an action by the time that it took. */
 void shrink_triggers(struct shrink *shrink);
-/* shrink_regression.c: mark the lines that tested nothing as `optional`, so that a fixed program
- * passes --strict; and count the other seeds with which the result fails. */
-void shrink_waive_idle(struct shrink *shrink);
-void shrink_measure_rate(struct shrink *shrink, const struct scenario *scenario);
+/* Replace the triggers of each sequence that counts events by the times that they took. */
+void shrink_counted_triggers(struct shrink *shrink);
+/* Return to an earlier text. */
+void shrink_restore(struct shrink *shrink, const struct shrink_stage *stage);
+/* shrink_nearby.c. Set shrink->spare to a nearby world of `text`. */
+void shrink_write_nearby(struct shrink *shrink, const struct shrink_text *text, uint64_t number);
+/* Choose a text that fails in many nearby worlds, and measure that share. */
+void shrink_choose_robust(struct shrink *shrink);
+/* Remove the faults that many systems exclude, or else show that they are needed. */
+void shrink_unusual(struct shrink *shrink);
 /* "run 500ms": a round time after `until_us`. */
 struct span shrink_run_line(struct shrink *shrink, uint64_t until_us);
 /* Replace lines that only prolong the run with a single `run` line. */

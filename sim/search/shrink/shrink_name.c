@@ -1,5 +1,6 @@
 #include "sim/search/shrink/shrink_in.h"
 
+#include "base/hash.h"
 #include "sim/programs/layer/layer.h"
 
 /* shrink_name.c - names the way in which a run failed, so that two failures can be compared. */
@@ -109,7 +110,9 @@ void shrink_sign(const struct scenario *scenario, const struct run_report *repor
     shrink_name(scenario, report, &text);
     text_init(&text, signature->why, sizeof(signature->why));
     if (report->story != NULL) {
-        text_format(&text, "%s%s%s", title_of(report), report->story->frame, report->story->cause);
+        signature->title = hash_bytes(span_text(report->story->kind), 0);
+        signature->title = hash_bytes(span_text(report->story->cause), signature->title);
+        signature->title = hash_bytes(span_text(report->story->frame), signature->title);
     }
     for (uint32_t i = 0; !report->found && i < report->verdict_count; i++) {
         if (report->verdicts[i].mark == RUN_FAILED) {
@@ -159,7 +162,8 @@ static bool same_panic(const char *a, const char *b)
 
 bool shrink_same(const struct shrink_signature *a, const struct shrink_signature *b)
 {
-    return a->result == b->result && strcmp(a->why, b->why) == 0 && (b->lost || !a->lost) &&
+    return a->result == b->result && a->title == b->title && (b->known || !a->known) &&
+           strcmp(a->why, b->why) == 0 && (b->lost || !a->lost) &&
            a->honest_stopped <= b->honest_stopped && (b->unhealed || !a->unhealed) &&
            (strcmp(a->words, b->words) == 0 ||
             (a->result == RUN_DEFECT && same_panic(a->words, b->words)));

@@ -462,3 +462,35 @@ void shrink_triggers(struct shrink *shrink)
         }
     }
 }
+
+/* ---- counted triggers ---- */
+
+static bool has_counted_trigger(struct shrink *shrink, uint32_t from, uint32_t to)
+{
+    for (uint32_t at = from; at < to; at++) {
+        if (shrink_line(shrink, at)->kind == SCN_ON && shrink_line(shrink, at)->pattern->nth > 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void shrink_counted_triggers(struct shrink *shrink)
+{
+    struct steps *steps = steps_make(shrink);
+
+    for (uint32_t at = 0; steps != NULL && at < shrink->text.count;) {
+        struct sequence *sequence = &steps->sequence;
+        struct sequence_cut cut = whole(SEQUENCE_BARE);
+
+        if (sequence_read(sequence, at) && has_counted_trigger(shrink, at, sequence->to)) {
+            cut.rounds = true;
+            offer(steps, cut);
+            cut.rounds = false;
+            offer(steps, cut);
+            (void)settle(steps);
+        }
+        at = sequence->to > at ? sequence->to : at + 1;
+    }
+    shrink->spare_rotation = 0;
+}

@@ -1,0 +1,118 @@
+#include "sim/campaign/save_finding.h"
+
+#include "command/files.h"
+#include "sim/campaign/file_names.h"
+#include "sim/campaign/save.h"
+#include "sim/load/saved.h"
+#include "sim/load/scenarios.h"
+#include "sim/report/shrunk.h"
+#include "sim/search/seeds.h"
+#include "sim/search/stop.h"
+
+#include <unistd.h>
+
+/* Returns false if the saved file does not fail like the finding. */
+static bool take_story(const struct scenario *scenario, struct campaign_kind *kind)
+{
+    struct run_options options = {.stop_at_failure = true};
+    struct run *run = run_make(scenario);
+    struct run_report report = {0};
+
+    if (run != NULL) {
+        (void)cli_seeds_of(scenario, &options.seed, &(uint64_t){0});
+        stop_play(run, &options, &report);
+    }
+    if (report.story != NULL && saved_is_violated_again(saved_violation(scenario), &report) &&
+        campaign_same_group(report.story, &kind->story)) {
+        kind->story = *report.story;
+        kind->unusual = saved_unusual(scenario);
+        kind->is_shrunk = true;
+        if (kind->told) {
+            cli_shrunk_print(stdout, scenario);
+        }
+    }
+    run_drop(run);
+    return kind->is_shrunk;
+}
+
+/* Returns false unless kind->file is a completely shrunk form of the finding. */
+static bool read_shrunk(struct campaign_kind *kind)
+{
+    struct scenario *scenario =
+        access(kind->file, R_OK) == 0 && !stop_asked() ? cli_scenario(kind->file, false) : NULL;
+    const bool good = scenario != NULL && saved_comment(scenario, SAVED_FINGERPRINT).len > 0 &&
+                      (!scenario->traits.runs_are_costly || take_story(scenario, kind));
+
+    scenario_drop(scenario);
+    return good;
+}
+
+static bool has_shrunk_file(void *context, const char *stem)
+{
+    struct campaign_kind *kind = context;
+    char page[CAMPAIGN_FILE_BYTES];
+
+    snprintf(kind->file, sizeof(kind->file), "%s.scn", stem);
+    snprintf(page, sizeof(page), "%s.html", stem);
+    return (!kind->view || access(page, F_OK) == 0) && read_shrunk(kind);
+}
+
+static void shrink(const struct campaign_settings *settings, struct random_ask ask,
+                   const char *world, struct campaign_kind *kind)
+{
+    const struct campaign_file file = {.path = kind->file,
+                                       .world = world,
+                                       .view = kind->view,
+                                       .view_world = kind->view,
+                                       .jobs = (uint32_t)settings->jobs,
+                                       .known = &settings->known,
+                                       .has_reported = true};
+
+    ask.seeded = false;
+    kind->rough = campaign_write_apart(&ask, &file) != CAMPAIGN_WRITTEN;
+    if (ask.traits.runs_are_costly) {
+        (void)read_shrunk(kind);
+    }
+}
+
+/* NAME.scn has the whole world at first, so it can be replayed however the shrinker ends. */
+void campaign_save(const struct campaign_settings *settings, const struct campaign_report *report,
+                   struct campaign_kind *kind, bool shrinks)
+{
+    const struct decimal seed = decimal_u64(kind->first_seed);
+    struct random_ask ask = campaign_only(&settings->ask, kind->only);
+    struct campaign_claim claim = {.directory = settings->save,
+                                   .name = kind->name,
+                                   .id = seed.at,
+                                   .ending = shrinks ? SAVED_REPORTED_ENDING : ".scn",
+                                   .is_usable = shrinks ? has_shrunk_file : NULL,
+                                   .context = kind};
+    enum campaign_claimed claimed = CAMPAIGN_UNCLAIMED;
+    char world[CAMPAIGN_AGAIN_BYTES];
+    char stem[CAMPAIGN_STEM_BYTES] = "";
+    struct mem_heap heap;
+    struct bytes text;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    ask.seed = kind->first_seed;
+    ask.seeded = true;
+    campaign_options_again(report->world, kind->only, world);
+    if (campaign_put_whole(&ask, world, kind, &text)) {
+        claim.world = bytes_span(&text);
+        claimed = campaign_claim(&claim, stem);
+    }
+    snprintf(kind->file, sizeof(kind->file), "%s.scn", stem);
+    kind->rough = kind->died;
+    if (claimed == CAMPAIGN_CLAIMED) {
+        cli_shrunk_save_programs(kind->file, claim.world);
+    }
+    if (claimed == CAMPAIGN_CLAIMED && shrinks) {
+        (void)cli_replace(kind->file, claim.world);
+        shrink(settings, ask, world, kind);
+    }
+    if (claimed == CAMPAIGN_UNCLAIMED || access(kind->file, F_OK) != 0) {
+        kind->file[0] = 0;
+    }
+    bytes_drop(&text);
+}

@@ -1,0 +1,13 @@
+/* save_finding.h - `sim fuzz --save`: the files of one finding. */
+#ifndef SIM_CAMPAIGN_SAVE_FINDING_H
+#define SIM_CAMPAIGN_SAVE_FINDING_H
+
+#include "sim/campaign/summary.h"
+
+/* Write the first world of a kind into settings->save, and shrink it if `shrinks`. The story of
+ * programs then becomes that of the shrunk world, whose lines are printed if the kind is `told`.
+ * On failure it prints the reason, and sets kind->file to "". */
+void campaign_save(const struct campaign_settings *settings, const struct campaign_report *report,
+                   struct campaign_kind *kind, bool shrinks);
+
+#endif
