@@ -1,5 +1,6 @@
 #include "sim/cmd/sim_run.h"
 
+#include "sim/campaign/confirm.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/release.h"
@@ -106,6 +107,23 @@ static bool may_compare(const struct sim_run *settings, const struct scenario *s
     return !settings->live && (all_seeds || !cli_seeds_of(scenario, &first, &last));
 }
 
+/* If more worlds follow a saved finding, any of them can give the evidence that it owes. */
+static void conclude_saved(const struct sim_run *settings, const struct scenario *scenario,
+                           bool again, struct verdict_facts *facts)
+{
+    const bool judged = saved_is_judged(scenario, facts->evidence);
+
+    if (settings->replay != NULL) {
+        settings->replay->failed =
+            settings->replay->failed || facts->worst != CLI_OK || facts->broken != NULL;
+        settings->replay->again = settings->replay->again || again;
+        settings->replay->judged = judged;
+    } else if (!judged && facts->worst == CLI_OK && !facts->interrupted) {
+        sim_saved_complain(settings, scenario);
+        facts->warned = true;
+    }
+}
+
 /* The exit code of a single run. */
 static int conclude_one(const struct sim_run *settings, const struct scenario *scenario,
                         const struct run_report *report)
@@ -132,6 +150,7 @@ static int conclude_one(const struct sim_run *settings, const struct scenario *s
         (settings->strict || (settings->quiet && !settings->json))) {
         facts.warned = cli_complain(scenario->file, report, settings->strict);
     }
+    conclude_saved(settings, scenario, saved_is_violated_again(scenario->violated, report), &facts);
     cli_conclude(&facts, scenario->file, &verdict);
     return verdict.exit_code;
 }
@@ -224,7 +243,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     if (!settings->json) {
         cli_report_closing(stdout, scenario->file, &report, wall_us);
     }
-    if (sum != NULL) {
+    if (sum != NULL && settings->saved.first == 0) {
         compare_saved(scenario, seed, report.fingerprint);
     }
     result = cli_worse(conclude_one(settings, scenario, &report), keep.failed ? CLI_USAGE : CLI_OK);
@@ -323,6 +342,7 @@ static int conclude_seeds(const struct sim_run *settings, struct run *run,
                (settings->strict || !settings->json)) {
         facts.warned = cli_complain_seeds(run, result, settings->strict);
     }
+    conclude_saved(settings, run_scenario(run), result->again, &facts);
     cli_conclude(&facts, seeds->name, &verdict);
     return verdict.exit_code;
 }
@@ -381,8 +401,7 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
         print_seeds(stdout, &seeds, &result);
     }
     if (first == last && result.broken == NULL && result.death[0] == 0) {
-        compare_saved(scenario,
-                      first, result.last_fingerprint);
+        compare_saved(scenario, first, result.last_fingerprint);
     }
     if (junit_details() != NULL && result.broken == NULL) {
         print_seeds(junit_details(), &seeds, &result);
@@ -407,14 +426,18 @@ static int compare_seeds(const struct sim_run *settings, const struct scenario *
     return result;
 }
 
-static int play_file(struct sim_run *settings, const struct scenario *scenario)
+bool sim_run_is_single(const struct sim_run *settings)
+{
+    return settings->seed != 0 || settings->plot != NULL || settings->history != NULL ||
+           settings->keep.folder != NULL || settings->saved.nearby == SIM_NEARBY_ONE ||
+           (settings->view.path != NULL && !settings->seeds_given);
+}
+
+static int play_scenario(struct sim_run *settings, const struct scenario *scenario)
 {
     struct run *run = run_make(scenario);
     uint64_t first = settings->first;
     uint64_t last = settings->last;
-    bool single = settings->seed != 0 || settings->plot != NULL || settings->history != NULL ||
-                  settings->keep.folder != NULL ||
-                  (settings->view.path != NULL && !settings->seeds_given);
     bool has_seeds;
     int result;
 
@@ -427,7 +450,7 @@ static int play_file(struct sim_run *settings, const struct scenario *scenario)
     if (settings->against != NULL) {
         result = compare_seeds(settings, scenario, has_seeds ? first : settings->seed,
                                has_seeds ? last : settings->seed);
-    } else if (has_seeds && !single) {
+    } else if (has_seeds && !sim_run_is_single(settings)) {
         result = play_seeds(settings, run, first, last);
     } else {
         settings->shortened =
@@ -438,7 +461,45 @@ static int play_file(struct sim_run *settings, const struct scenario *scenario)
         result = play_one(settings, run, has_seeds ? first : settings->seed, &settings->sum);
     }
     run_drop(run);
+    if (result == CLI_OK && !stop_asked()) {
+        cli_release_note(scenario);
+    }
     return result;
+}
+
+static int play_nearby(struct sim_run *settings, const struct scenario *scenario)
+{
+    struct scenario *world = confirm_nearby_world(scenario, settings->saved.first);
+    const int result = world == NULL ? CLI_DEFECT : play_scenario(settings, world);
+
+    scenario_drop(world);
+    return result;
+}
+
+static int play_file(struct sim_run *settings, const struct scenario *scenario)
+{
+    struct sim_replay replay = {0};
+    int result = CLI_OK;
+
+    if (settings->saved.nearby == SIM_NEARBY_ONE && settings->saved.first > 0) {
+        return play_nearby(settings, scenario);
+    }
+    if (!sim_saved_is_confirmed(settings, scenario)) {
+        result = play_scenario(settings, scenario);
+        if (result == CLI_OK && scenario->violated.len > 0 && !stop_asked()) {
+            fflush(stdout);
+            cli_error(
+                scenario->file,
+                "note: this pass confirms no fix, because the options leave out the nearby worlds");
+        }
+        return result;
+    }
+    if (settings->saved.nearby != SIM_NEARBY_RANGE) {
+        settings->replay = &replay;
+        result = play_scenario(settings, scenario);
+        settings->replay = NULL;
+    }
+    return cli_worse(result, sim_saved_confirm(settings, scenario, &replay));
 }
 
 /* ---- folders ---- */
@@ -548,7 +609,8 @@ static bool check_jobs(const struct sim_run *settings, struct scenario *const *s
     uint64_t last;
 
     for (uint32_t i = 0; !single && i < settings->files.count; i++) {
-        has_seeds = has_seeds || cli_seeds_of(scenarios[i], &first, &last);
+        has_seeds = has_seeds || cli_seeds_of(scenarios[i], &first, &last) ||
+                    sim_saved_is_confirmed(settings, scenarios[i]);
     }
     /* --view uses the workers for its copies, and --json has its own warning. */
     if (settings->jobs <= 1 || has_seeds || settings->view.path != NULL || settings->json) {
@@ -678,7 +740,8 @@ int sim_run_files(struct sim_run *settings)
             return CLI_USAGE;
         }
     }
-    result = check_jobs(settings, scenarios) && check_against(settings)
+    result = sim_saved_check(settings, scenarios) && check_jobs(settings, scenarios) &&
+                     check_against(settings)
                  ? set_stage(settings, scenarios)
                  : CLI_USAGE;
     if (result == CLI_OK && !settings->check && !history_open(settings)) {
@@ -690,12 +753,14 @@ int sim_run_files(struct sim_run *settings)
     }
     mem_heap_init(&settings->heap, UINT64_MAX);
     bytes_init(&settings->sum.findings, &settings->heap.mem);
+    bytes_init(&settings->sum.fixes, &settings->heap.mem);
     bytes_init(&settings->sum.earlier, &settings->heap.mem);
     result = play_files(settings, scenarios);
     if (settings->realnet != NULL) {
         cli_host.realnet->drop(settings->realnet);
     }
     bytes_drop(&settings->sum.findings);
+    bytes_drop(&settings->sum.fixes);
     bytes_drop(&settings->sum.earlier);
     cli_scenarios_drop(scenarios, settings->files.count);
     return result;

@@ -2,6 +2,7 @@
 #ifndef SIM_CMD_SIM_RUN_H
 #define SIM_CMD_SIM_RUN_H
 
+#include "sim/campaign/settings.h"
 #include "sim/load/folders.h"
 #include "sim/report/page.h"
 #include "sim/report/run.h"
@@ -19,6 +20,22 @@ bool sim_keep_ready(const struct sim_keep *keep);
 /* For run_options.keeper. */
 const struct run_keeper *sim_keep_follow(struct sim_keep *keep);
 
+/* --nearby and --known */
+struct sim_saved {
+    enum {
+        SIM_NEARBY_PLANNED,
+        SIM_NEARBY_ONE,
+        SIM_NEARBY_RANGE
+    } nearby;
+    uint64_t first, last; /* world 0 is the file itself */
+    struct known_findings known;
+    char known_options[CAMPAIGN_WORLD_BYTES];
+};
+/* What the runs of a saved finding itself have shown: see sim/load/saved.h. */
+struct sim_replay {
+    bool failed, again, judged;
+};
+
 /* The options of the command, and its state while it runs. */
 struct sim_run {
     const char *sabotage; /* see struct run_options */
@@ -31,6 +48,8 @@ struct sim_run {
     uint64_t window_us[2]; /* of the plot; {0, 0}: all */
     struct cli_page view;  /* view.path is NULL if no view was requested */
     struct sim_keep keep;
+    struct sim_saved saved;
+    struct sim_replay *replay; /* NULL unless more worlds follow the file that is running */
     const char *history, *junit;
     const char *shortened; /* see struct verdict_facts */
     FILE *history_file;
@@ -45,5 +64,18 @@ struct sim_run {
 
 /* Load and run settings->files, and return the exit code. */
 int sim_run_files(struct sim_run *settings);
+/* Do the options ask for exactly one run of each file? */
+bool sim_run_is_single(const struct sim_run *settings);
+
+/* sim_run_saved.c. The functions print their errors. */
+bool sim_saved_parse_nearby(const char *value, struct sim_saved *saved);
+bool sim_saved_check(const struct sim_run *settings, struct scenario *const *scenarios);
+/* Do more worlds follow if this file passes? */
+bool sim_saved_is_confirmed(const struct sim_run *settings, const struct scenario *scenario);
+/* Run those, print whether the bug is fixed, and return their exit code. */
+int sim_saved_confirm(struct sim_run *settings, const struct scenario *scenario,
+                      const struct sim_replay *replay);
+/* Warn that the violated check has judged nothing. */
+void sim_saved_complain(const struct sim_run *settings, const struct scenario *scenario);
 
 #endif

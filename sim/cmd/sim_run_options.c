@@ -20,6 +20,8 @@
 enum run_option {
     RUN_SEED,
     RUN_SEEDS,
+    RUN_NEARBY,
+    RUN_KNOWN,
     RUN_JOBS,
     RUN_TRACE,
     RUN_PLOT,
@@ -42,7 +44,14 @@ static const struct cli_option run_options[] = {
     [RUN_SEED] = {"seed", 0, "N", "random seed for delays and for the faults of a `fuzz` line"},
     [RUN_SEEDS] = {"seeds", 0, "A..B",
                    "run a range of seeds; stop at the first failure and show that run"},
-    [RUN_JOBS] = {"jobs", 'j', "N", "distribute the seeds over N worker processes"},
+    [RUN_NEARBY] = {"nearby", 0, "N|A..B",
+                    "of a saved finding of programs, run only these nearby worlds, or with 0\n"
+                    "only the file itself (docs/simulate/regressions.md)"},
+    [RUN_KNOWN] = {"known", 0, "FILE",
+                   "ignore the findings that FILE lists, as for `sim fuzz`, in the worlds\n"
+                   "that follow a saved finding"},
+    [RUN_JOBS] = {"jobs", 'j', "N",
+                  "distribute the seeds or the nearby worlds over N worker processes"},
     [RUN_TRACE] = {"trace", 0, "none|roles|messages|full",
                    "level of detail in the timeline (default: roles)"},
     [RUN_PLOT] = {"plot", 0, "OUT",
@@ -119,6 +128,12 @@ static int option_set(struct sim_run *settings, int option, const char *value)
         }
         cli_seeds_hint(value);
         return CLI_OK;
+    case RUN_NEARBY:
+        return sim_saved_parse_nearby(value, &settings->saved) ? CLI_OK : CLI_USAGE;
+    case RUN_KNOWN:
+        return campaign_take_known(value, &settings->saved.known, settings->saved.known_options)
+                   ? CLI_OK
+                   : CLI_USAGE;
     case RUN_JOBS:
         return cli_number("jobs", value, 1, CLI_JOBS_MAX, &settings->jobs) ? CLI_OK : CLI_USAGE;
     case RUN_TRACE:
@@ -185,6 +200,24 @@ static bool outputs_are_ready(const struct sim_run *settings)
            (settings->history == NULL || cli_can_write(settings->history)) &&
            cli_spares_input(settings->junit, input) && sim_keep_ready(&settings->keep) &&
            (settings->junit == NULL || junit_begin(settings->junit, "sim run"));
+}
+
+/* Returns why the options that choose the runs do not fit together, or NULL. */
+static const char *seeds_problem(const struct sim_run *settings)
+{
+    if (settings->seed != 0 && settings->seeds_given) {
+        return "--seed and --seeds cannot be combined";
+    }
+    if (settings->saved.nearby != SIM_NEARBY_PLANNED &&
+        (settings->seed != 0 || settings->seeds_given)) {
+        return "--nearby cannot be combined with --seed or --seeds, because each nearby world has "
+               "its own seed";
+    }
+    if (settings->saved.nearby == SIM_NEARBY_RANGE &&
+        (sim_run_is_single(settings) || settings->against != NULL)) {
+        return "these options look at a single run; specify one nearby world, as in --nearby 3";
+    }
+    return NULL;
 }
 
 /* --live and --against replace the servers. Returns why they cannot, or NULL. */
@@ -270,8 +303,8 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
                          : "expected at least one FILE, such as failover/after_quorum_logged; "
                            "`terrarium sim list` lists the bundled scenarios (see also --help)");
     }
-    if (settings->seed != 0 && settings->seeds_given) {
-        return usage(command, "--seed and --seeds cannot be combined");
+    if (seeds_problem(settings) != NULL) {
+        return usage(command, seeds_problem(settings));
     }
     if (servers_problem(settings) != NULL) {
         return usage(command, servers_problem(settings));
@@ -376,6 +409,8 @@ const struct cli_command cli_sim_run = {
         "A FOLDER stands for all *.scn files below it. Among those, a file whose first line is\n"
         "`# Must fail: CHECK.` passes only if that check fails. A count of the files ends the "
         "output.\n"
+        "If a saved finding passes, its reported world and nearby worlds test whether the bug is "
+        "fixed.\n"
         "Exit code: 0 all checks and expectations hold, 1 one is violated, 2 invalid input, "
         "3 no progress\n"
         "(an awaited condition never became true), 5 a check is undecided, 70 an assertion failed.",
@@ -385,6 +420,7 @@ const struct cli_command cli_sim_run = {
              "       terrarium sim run FILE...                         ZooKeeper itself\n"
              "\n"
              "Runs scenario files, or all of a folder, and prints their timelines and results.\n"
+             "For a saved finding, it also runs nearby worlds to test whether the bug is fixed.\n"
              "Exit code: 0 all checks hold, 1 a violation, 2 invalid input, 3 or 5 no verdict.\n"
              "\n"
              "options:\n"
@@ -401,7 +437,7 @@ const struct cli_command cli_sim_run = {
     CLI_OPTIONS(run_options),
     .page = "docs/reference/scenario-language.md",
     .shared = &cli_scenario_options,
-    .zookeeper_only =
-        1ull << RUN_LIVE | 1ull << RUN_CORE | 1ull << RUN_AGAINST | 1ull << RUN_TOLERANCE,
+    .zookeeper_only = 1ull << RUN_NEARBY | 1ull << RUN_LIVE | 1ull << RUN_CORE |
+                      1ull << RUN_AGAINST | 1ull << RUN_TOLERANCE,
     .run = sim_run_main,
 };

@@ -14,7 +14,7 @@ struct buffer {
 
 static struct {
     const char *path, *suite;
-    struct buffer cases, details;
+    struct buffer cases, details, output;
     uint32_t count, failures, errors;
     uint64_t start_us;
 } junit;
@@ -96,6 +96,14 @@ FILE *junit_details(void)
     return junit.details.out;
 }
 
+FILE *junit_output(void)
+{
+    if (junit.path != NULL && junit.output.out == NULL) {
+        (void)buffer_open(&junit.output);
+    }
+    return junit.output.out;
+}
+
 static const char *meaning(int exit_code)
 {
     switch (exit_code) {
@@ -116,6 +124,7 @@ void junit_case(const char *name, int exit_code, const char *why, uint64_t wall_
 {
     FILE *out = junit.cases.out;
     const char *element = exit_code == CLI_USAGE ? "error" : "failure";
+    const bool has_body = exit_code != CLI_OK || junit.output.out != NULL;
 
     if (junit.path == NULL) {
         return;
@@ -125,16 +134,22 @@ void junit_case(const char *name, int exit_code, const char *why, uint64_t wall_
     put_attribute(out, "classname", junit.suite);
     put_attribute(out, "name", name);
     put_time(out, wall_us);
-    if (exit_code == CLI_OK) {
-        fputs("/>\n", out);
-    } else {
+    fputs(has_body ? ">\n" : "/>\n", out);
+    if (exit_code != CLI_OK) {
         *(exit_code == CLI_USAGE ? &junit.errors : &junit.failures) += 1;
-        fprintf(out, ">\n      <%s type=\"exit code %d\"", element, exit_code);
+        fprintf(out, "      <%s type=\"exit code %d\"", element, exit_code);
         put_attribute(out, "message", why != NULL ? why : meaning(exit_code));
         fputc('>', out);
         put_text(out, buffer_span(&junit.details), false);
-        fprintf(out, "</%s>\n    </testcase>\n", element);
+        fprintf(out, "</%s>\n", element);
     }
+    if (junit.output.out != NULL) {
+        fputs("      <system-out>", out);
+        put_text(out, buffer_span(&junit.output), false);
+        fputs("</system-out>\n", out);
+    }
+    fputs(has_body ? "    </testcase>\n" : "", out);
+    buffer_drop(&junit.output);
     buffer_drop(&junit.details);
 }
 
@@ -167,6 +182,7 @@ int junit_end(int exit_code)
     buffer_drop(&all);
     buffer_drop(&junit.cases);
     buffer_drop(&junit.details);
+    buffer_drop(&junit.output);
     junit.path = NULL;
     return good ? exit_code : cli_worse(exit_code, CLI_USAGE);
 }

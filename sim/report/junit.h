@@ -17,6 +17,8 @@
 bool junit_begin(const char *path, const char *suite);
 /* The stream for the details of the next test case, or NULL. They are kept only if it fails. */
 FILE *junit_details(void);
+/* The same for text that is also kept if it passes. */
+FILE *junit_output(void);
 /* Add a test case. `why` is NULL if the details say it. */
 void junit_case(const char *name, int exit_code, const char *why, uint64_t wall_us);
 /* Write the file, with a case for `exit_code` if the command failed and no case did. Returns the

@@ -476,6 +476,9 @@ void cli_json_summary(FILE *out, const struct cli_json_sum *sum, bool interrupte
     json_put_u64(&json, "files_passed", sum->files_passed);
     json_put_u64(&json, "files_failed", sum->files_failed);
     json_put_u64(&json, "files_not_run", sum->files_not_run);
+    json_put_list(&json, "fixes");
+    json_put_raw(&json, NULL, bytes_span(&sum->fixes));
+    json_list_end(&json);
     json_put_list(&json, "earlier_releases");
     json_put_raw(&json, NULL, bytes_span(&sum->earlier));
     json_list_end(&json);
