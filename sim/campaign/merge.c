@@ -107,6 +107,25 @@ static void take_finding(const struct json_value *finding, struct campaign_kind 
     }
 }
 
+/* The first finding of one shard competes with the others of all shards. */
+static void take_others(const struct json_value *finding, struct others *others)
+{
+    const struct json_value list = json_member(finding, "others");
+    struct json_value item = *finding;
+    struct campaign_kind kind;
+    struct json_reader in;
+
+    if (list.text.len == 0) {
+        return;
+    }
+    json_open(&in, &list);
+    do {
+        take_finding(&item, &kind);
+        kind.count = 1;
+        others_add(others, &kind);
+    } while (json_next_item(&in, &item));
+}
+
 static void take_findings(const struct json_value *list, struct campaign_report *report)
 {
     struct json_reader in;
@@ -122,6 +141,7 @@ static void take_findings(const struct json_value *list, struct campaign_report 
         known = campaign_report_kind(report, kind.name, &kind.story);
         if (known != NULL) {
             *known = kind;
+            take_others(&value, report->others);
         }
     }
 }
@@ -585,7 +605,7 @@ static bool merge_release(const struct merge *merge, struct span word)
 
 static bool merge_line(struct merge *merge, struct span line, campaign_probes *probes)
 {
-    struct campaign_report report = {.probes = probes};
+    struct campaign_report report = {.probes = probes, .others = merge->sum.others};
     struct json_reader in;
     struct json_value value;
     struct span key;
@@ -672,7 +692,8 @@ int campaign_merge(const struct campaign_settings *settings)
     const size_t size = campaign_guest()->probe_count;
     void *room = calloc(2 * size + 1, sizeof(campaign_probes));
     campaign_probes *sums = room;
-    struct merge merge = {.sum = {.probes = sums},
+    struct others others = {0};
+    struct merge merge = {.sum = {.probes = sums, .others = &others},
                           .interrupted = calloc(1, sizeof(struct campaign_report))};
     int result = CLI_USAGE;
     bool good = room != NULL && merge.interrupted != NULL;
@@ -701,6 +722,7 @@ int campaign_merge(const struct campaign_settings *settings)
         }
         result = campaign_report_conclude(&merge.sum, settings, CLI_OK);
     }
+    others_drop(&others);
     free(merge.interrupted);
     free(merge.ranges);
     free(merge.seen);

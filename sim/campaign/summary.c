@@ -140,6 +140,23 @@ void campaign_kind_print_replay(FILE *out, const struct campaign_report *report,
     }
 }
 
+static void print_others(FILE *out, const struct campaign_report *report,
+                         const struct campaign_kind *first)
+{
+    struct campaign_kind *others[OTHERS_SHOWN];
+    const uint32_t count = others_choose(report->others, first, others);
+    char title[CAMPAIGN_TITLE_BYTES];
+
+    for (uint32_t i = 0; i < count; i++) {
+        fprintf(out,
+                "seed %llu differs from seed %llu, and may show another bug with the title %s\n",
+                (unsigned long long)others[i]->first_seed, (unsigned long long)first->first_seed,
+                campaign_put_title(first->name, &first->story, title));
+        campaign_kind_print_story(out, report, others[i]);
+        campaign_kind_print_replay(out, report, others[i]);
+    }
+}
+
 struct campaign_kind *campaign_report_kind(struct campaign_report *report, const char *name,
                                            const struct run_story *story)
 {
@@ -205,6 +222,7 @@ static void junit_kind(const struct campaign_report *report, const struct campai
     }
     campaign_kind_print_story(out, report, kind);
     campaign_kind_print_replay(out, report, kind);
+    print_others(out, report, kind);
     junit_case(campaign_put_title(kind->name, &kind->story, title), (int)kind->result,
                kind->story.what[0] == 0 ? kind->name : kind->story.what, 0);
 }
@@ -429,6 +447,7 @@ static void print_kinds(const struct campaign_report *report, bool losses)
         if (!kind->told && has_story) {
             campaign_kind_print_story(stdout, report, kind);
             campaign_kind_print_replay(stdout, report, kind);
+            print_others(stdout, report, kind);
         }
     }
 }
@@ -463,6 +482,11 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
     bool stopped = report->interrupted || report->timed_out;
     uint64_t undecided = campaign_report_undecided(report);
 
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        if (report->kinds[i].told) {
+            print_others(stdout, report, &report->kinds[i]);
+        }
+    }
     print_kinds(report, true);
     print_known(&report->known);
     print_kinds(report, false);
@@ -517,7 +541,6 @@ static void json_failure(struct json *json, const struct campaign_report *report
     char room[COMMAND_BYTES];
     struct text command;
 
-    json_put_map(json, NULL);
     json_put_str(json, "kind",
                  kind->result == RUN_DEFECT      ? "defect"
                  : kind->result == RUN_GOOD      ? "loss"
@@ -538,6 +561,25 @@ static void json_failure(struct json *json, const struct campaign_report *report
     text_init(&command, room, sizeof(room));
     put_timeline(report, kind, &command);
     json_put_str(json, "timeline", room);
+}
+
+static void json_group(struct json *json, const struct campaign_report *report,
+                       const struct campaign_kind *first)
+{
+    struct campaign_kind *others[OTHERS_SHOWN];
+    const uint32_t count = others_choose(report->others, first, others);
+
+    json_put_map(json, NULL);
+    json_failure(json, report, first);
+    if (tests_programs() && run_is_failure(first->result)) {
+        json_put_list(json, "others");
+        for (uint32_t i = 0; i < count; i++) {
+            json_put_map(json, NULL);
+            json_failure(json, report, others[i]);
+            json_map_end(json);
+        }
+        json_list_end(json);
+    }
     json_map_end(json);
 }
 
@@ -626,7 +668,7 @@ void campaign_report_json(const struct campaign_report *report)
     json_put_u64(&json, "events_per_second", report->events * 1000 / (report->wall_us / 1000 + 1));
     json_put_list(&json, "findings");
     for (uint32_t i = 0; i < report->kind_count; i++) {
-        json_failure(&json, report, &report->kinds[i]);
+        json_group(&json, report, &report->kinds[i]);
     }
     json_list_end(&json);
     json_known(&json, &report->known);

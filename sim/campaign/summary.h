@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "sim/campaign/byzantine.h"
 #include "sim/campaign/hardness.h"
+#include "sim/campaign/others.h"
 #include "sim/campaign/settings.h"
 #include "sim/programs/layer/assertions.h"
 
@@ -39,6 +40,7 @@ struct campaign_report {
     char file[CAMPAIGN_FILE_BYTES]; /* of the user, to which their lines refer; or "" */
     struct campaign_kind kinds[CAMPAIGN_KINDS_MAX];
     uint32_t kind_count;
+    struct others *others; /* borrowed; may be NULL */
     struct known_findings known;
     struct assertions assertions;
     uint64_t exit_warnings;  /* the worlds that have one */

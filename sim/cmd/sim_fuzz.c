@@ -174,6 +174,33 @@ static void tell_kind(struct campaign *campaign, struct campaign_kind *kind)
     }
 }
 
+static void consider(struct campaign *campaign, const struct campaign_outcome *outcome)
+{
+    struct campaign_kind finding = {.count = 1,
+                                    .first_seed = outcome->seed,
+                                    .result = outcome->result,
+                                    .needs = outcome->needs,
+                                    .only = outcome->only,
+                                    .story = outcome->story};
+
+    memcpy(finding.name, outcome->name, sizeof(finding.name));
+    others_add(campaign->report.others, &finding);
+}
+
+static void save_others(struct campaign *campaign)
+{
+    const struct campaign_report *report = &campaign->report;
+
+    for (uint32_t i = 0; campaign->settings->save != NULL && i < report->kind_count; i++) {
+        struct campaign_kind *others[OTHERS_SHOWN];
+
+        for (uint32_t left = others_choose(report->others, &report->kinds[i], others);
+             left-- > 0;) {
+            campaign_save(campaign->settings, report, others[left], false);
+        }
+    }
+}
+
 static void finding(struct campaign *campaign, const struct campaign_outcome *outcome)
 {
     const struct campaign_settings *settings = campaign->settings;
@@ -184,6 +211,10 @@ static void finding(struct campaign *campaign, const struct campaign_outcome *ou
     bool undecided = outcome->result == RUN_UNDECIDED;
 
     campaign->report.found += outcome->lost || undecided ? 0 : 1;
+    if (kind != NULL && settings->ask.traits.has_programs && campaign_is_finding(outcome) &&
+        outcome->result != RUN_INVALID) {
+        consider(campaign, outcome);
+    }
     if (kind == NULL || kind->count++ > 0) {
         if (kind != NULL && !outcome->lost && outcome->result != RUN_INVALID && !undecided &&
             kind->count <= SEEDS_NAMED && !settings->json && !settings->quiet) {
@@ -336,6 +367,7 @@ static void run_worlds(struct campaign *campaign)
     if (campaign->last != NULL) {
         tell_kind(campaign, campaign->last);
     }
+    save_others(campaign);
     if (end == WORKERS_BROKEN) {
         cli_error("sim fuzz", why);
     }
@@ -365,12 +397,14 @@ static int conclude_campaign(struct campaign *campaign)
 
 int cli_fuzz_campaign(const struct campaign_settings *settings)
 {
+    struct others others = {0};
     struct campaign campaign = {
         .settings = settings,
         .report = {.first = settings->whole_first,
                    .last = settings->whole_last,
                    .shard = settings->shard,
                    .known = settings->known,
+                   .others = &others,
                    .probes = calloc(settings->ask.guest->probe_count + 1u, sizeof(campaign_probes)),
                    .byzantine.wanted = settings->byzantine},
         .start_us = cli_wall_us(),
@@ -389,6 +423,7 @@ int cli_fuzz_campaign(const struct campaign_settings *settings)
     run_worlds(&campaign);
     result = campaign.error != CLI_OK && campaign.report.worlds == 0 ? campaign.error
                                                                      : conclude_campaign(&campaign);
+    others_drop(&others);
     free(campaign.report.probes);
     return result;
 }
