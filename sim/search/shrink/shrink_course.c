@@ -181,6 +181,7 @@ void shrink_course_play(struct run *run, struct run_options options, struct run_
         find_symptom(report->story, course);
         course->cannot_start = report->found && report->story->since_us < report->story->at_us &&
                                strcmp(report->finding.check, "program-exit") == 0;
+        course->lost_write = strcmp(report->story->kind, RUN_LOST_WRITE) == 0;
         course->blamed = set_of(find_name(scenario, report->story->process));
         find_idle(run, report, course->lines);
         find_faults(run, course);

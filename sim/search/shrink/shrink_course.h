@@ -29,7 +29,8 @@ struct shrink_course {
     uint64_t
         missed_us;     /* when the write began that a later operation has missed, or COURSE_NEVER */
     bool cannot_start; /* that sign was a failed start */
-    uint64_t blamed;   /* a set */
+    bool lost_write;
+    uint64_t blamed; /* a set */
 };
 
 /* Like run_play. */

@@ -194,6 +194,7 @@ void shrink_slow(struct shrink *shrink);
 void shrink_features(struct shrink *shrink);
 void shrink_stalls(struct shrink *shrink);
 bool shrink_restart(struct shrink *shrink);
+bool shrink_lost_write(struct shrink *shrink);
 void shrink_length(struct shrink *shrink);
 /* Shrink the sequence that begins at `from`. Returns false if it cannot be rewritten. */
 bool shrink_steps(struct shrink *shrink, uint32_t from);

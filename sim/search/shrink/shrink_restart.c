@@ -1,8 +1,9 @@
-/* shrink_restart.c - the first guess for a server that cannot start: its last disk error has
- * corrupted its files, and its next crash has only shown that. */
+/* shrink_restart.c - first guesses for the failures that a restart exposes. Each replaces all faults
+ * of a world with one or two, so it saves most of the long trials if it is right. */
 #include "sim/search/shrink/shrink_in.h"
 
 #include "base/array.h"
+#include "base/bits.h"
 #include "sim/scenario/verbs.h"
 
 #define SECOND_US   1000000u
@@ -48,36 +49,50 @@ static void add_line(struct shrink *shrink, struct text *line)
     line->len = 0;
 }
 
-static void write_guess(void *context, uint32_t task)
+static void keep_set_up(struct shrink *shrink)
 {
-    const struct guess *guess = context;
-    struct shrink *shrink = guess->shrink;
-    const struct scn_arg *crash = shrink_line(shrink, guess->crash)->action->args;
-    const struct span name = shrink->parsed->names[guess->servers[task % guess->server_count]].text;
-    const uint64_t wait_s = (shrink->until_us - shrink->course->symptom_us) / SECOND_US;
-    char room[200];
-    struct text line;
-
     shrink->spare.count = 0;
     for (uint32_t at = 0; at < shrink->text.count; at++) {
         if (!shrink_is_timed(shrink_line(shrink, at)) && shrink_line(shrink, at)->kind != SCN_RUN) {
             shrink->spare.lines[shrink->spare.count++] = shrink->text.lines[at];
         }
     }
+}
+
+/* Complete a `crash` line with the options of the one in the text. */
+static void add_crash(const struct guess *guess, struct text *line)
+{
+    const struct scn_arg *crash = shrink_line(guess->shrink, guess->crash)->action->args;
+
+    for (uint32_t i = 0; i < SCN_CRASH_PARAMS; i++) {
+        if (crash[i].given) {
+            text_str(line, i == SCN_CRASH_DISK ? " disk=" : " ");
+            text_span(line, crash[i].text);
+        }
+    }
+    text_str(line, " for 100ms");
+    add_line(guess->shrink, line);
+}
+
+/* ---- a server cannot start: its last disk error has corrupted its files ---- */
+
+static void write_guess(void *context, uint32_t task)
+{
+    const struct guess *guess = context;
+    struct shrink *shrink = guess->shrink;
+    const struct span name = shrink->parsed->names[guess->servers[task % guess->server_count]].text;
+    const uint64_t wait_s = (shrink->until_us - shrink->course->symptom_us) / SECOND_US;
+    char room[200];
+    struct text line;
+
+    keep_set_up(shrink);
     text_init(&line, room, sizeof(room));
     text_format(&line, "at 2s %s %.*s for %s",
                 shrink_line(shrink, guess->error)->action->fault->name, (int)name.len,
                 (const char *)name.at, lengths[task / guess->server_count]);
     add_line(shrink, &line);
     text_format(&line, "at %us crash %.*s", CRASH_S, (int)name.len, (const char *)name.at);
-    for (uint32_t i = 0; i < SCN_CRASH_PARAMS; i++) {
-        if (crash[i].given) {
-            text_str(&line, i == SCN_CRASH_DISK ? " disk=" : " ");
-            text_span(&line, crash[i].text);
-        }
-    }
-    text_str(&line, " for 100ms");
-    add_line(shrink, &line);
+    add_crash(guess, &line);
     /* If the server does start, the run ends at once. */
     text_str(&line, "at +1s");
     add_line(shrink, &line);
@@ -134,4 +149,71 @@ bool shrink_restart(struct shrink *shrink)
     guess.server_count = count;
     write_guess(&guess, 0);
     return shrink->spare.count < shrink->text.count && try_servers(&guess);
+}
+
+/* ---- a write is lost: one crash has taken it ---- */
+
+static const char *const crash_times[] = {"1s", "0s", "2s"};
+
+static bool may_lose_power(const struct scn_action *crash)
+{
+    return crash->args[SCN_CRASH_DISK].given || span_is(crash->args[SCN_CRASH_KIND].text, "power");
+}
+
+/* The first power loss after that write, or else the last one before it; SCN_NONE without any. */
+static uint32_t suspect_power_loss(struct shrink *shrink)
+{
+    const struct shrink_course *course = shrink->course;
+    uint64_t least_us = UINT64_MAX;
+    uint32_t suspect = SCN_NONE;
+
+    for (uint32_t at = 0; at < shrink->text.count && at < COURSE_LINES; at++) {
+        const struct scn_action *action = shrink_line(shrink, at)->action;
+        const uint64_t at_us = course->lines[at].fault_us;
+        const uint64_t rank_us =
+            at_us >= course->missed_us ? at_us - course->missed_us : 2 * course->symptom_us - at_us;
+
+        if (action != NULL && action->fault == &scn_verbs[SCN_CRASH] && may_lose_power(action) &&
+            at_us <= course->symptom_us && !course->lines[at].idle && rank_us < least_us) {
+            least_us = rank_us;
+            suspect = at;
+        }
+    }
+    return suspect;
+}
+
+/* The final reads begin at once, so that no later write hides the loss. */
+static void write_loss(void *context, uint32_t task)
+{
+    const struct guess *guess = context;
+    struct shrink *shrink = guess->shrink;
+    const uint64_t hits = shrink->course->lines[guess->crash].hits;
+    static const char *const ending[] = {"at +0s verify", "within 60s await verified",
+                                         "at +0s end"};
+    char room[200];
+    struct text line;
+
+    keep_set_up(shrink);
+    text_init(&line, room, sizeof(room));
+    text_format(&line, "at %s crash ", crash_times[task]);
+    text_span(&line, bits_count(hits) == 1 ? shrink->parsed->names[__builtin_ctzll(hits)].text
+                                           : span_text("all"));
+    add_crash(guess, &line);
+    for (size_t i = 0; i < ARRAY_COUNT(ending); i++) {
+        text_str(&line, ending[i]);
+        add_line(shrink, &line);
+    }
+}
+
+bool shrink_lost_write(struct shrink *shrink)
+{
+    const uint32_t tasks = ARRAY_COUNT(crash_times);
+    struct guess guess = {.shrink = shrink, .crash = suspect_power_loss(shrink)};
+
+    if (!shrink->course->lost_write || shrink_needs_repairs(shrink) || guess.crash == SCN_NONE) {
+        return false;
+    }
+    write_loss(&guess, 0);
+    return shrink->spare.count < shrink->text.count &&
+           shrink_try_first(shrink, tasks, write_loss, &guess) < tasks;
 }

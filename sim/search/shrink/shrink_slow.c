@@ -397,6 +397,12 @@ void shrink_slow(struct shrink *shrink)
     if (shrink_restart(shrink)) {
         remove_idle(shrink, false);
     }
+    if (shrink_lost_write(shrink)) { /* its final reads must stay, or it would fail less often */
+        shrink_features(shrink);
+        list_units(&step);
+        remove_groups(&step, 1);
+        return;
+    }
     shrink_main_sequence(&step);
     keep_suspects(&step);
     shrink_features(shrink);
