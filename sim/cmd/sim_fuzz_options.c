@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #define TABLE_WORLDS 300u
+#define LAST_SEED    (UINT64_MAX / 2)
 
 enum fuzz_option {
     FUZZ_PROFILE,
@@ -71,8 +72,9 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_WITH] = {"with", 0, "WORDS",
                    "options to add to the `cluster` line of every world, written as\n"
                    "\"name=value name=value\"; they are listed below"},
-    [FUZZ_SEEDS] = {"seeds", 0, "A..B",
-                    "range of seeds to run (default: from 1 until the time budget is used up)"},
+    [FUZZ_SEEDS] =
+        {"seeds", 0, "A..B",
+         "range of seeds to run; A.. runs until the time budget is used up (default: 1..)"},
     [FUZZ_SHARD] = {"shard", 0, "I/N",
                     "split the seed range into N equal parts and run part I, counted from 0"},
     [FUZZ_FINDINGS] = {"findings", 0, "N", "stop after N findings"},
@@ -85,7 +87,8 @@ static const struct cli_option fuzz_options[] = {
                      "time limit, such as 60s, 5m or 8h (default: 60s, or none with --seeds)"},
     [FUZZ_JOBS] = {"jobs", 'j', "N", "number of worker processes (default: one per core)"},
     [FUZZ_SAVE] = {"save", 0, "DIR",
-                   "shrink the first finding of each group and save it as a scenario in DIR"},
+                   "shrink the first finding of each group, and save it in DIR with its whole\n"
+                   "world; no existing file is replaced (docs/simulate/regressions.md)"},
     [FUZZ_VIEW] = {"view", 0, NULL,
                    "with --save: also write an interactive HTML page for each saved scenario"},
     [FUZZ_TABLE] = {"table", 0, "N",
@@ -119,6 +122,22 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_JUNIT] = JUNIT_OPTION,
 };
 
+/* A range without an end is complete when the budget is used up, like the default one. */
+static bool take_seeds(struct campaign_settings *settings, const char *value)
+{
+    const struct span range = text_trim(span_text(value));
+    char first[32];
+
+    settings->seeds = value;
+    settings->seeds_given = !span_has_suffix(range, "..");
+    if (settings->seeds_given) {
+        return cli_range("seeds", value, &settings->first, &settings->last);
+    }
+    snprintf(first, sizeof(first), "%.*s", (int)range.len - 2, (const char *)range.at);
+    settings->last = LAST_SEED;
+    return cli_number("seeds", first, 1, LAST_SEED, &settings->first);
+}
+
 static bool option_set(struct campaign_settings *settings, enum fuzz_option option,
                        const char *value)
 {
@@ -149,9 +168,7 @@ static bool option_set(struct campaign_settings *settings, enum fuzz_option opti
     case FUZZ_WITH:
         return campaign_with_parse(value, &settings->ask);
     case FUZZ_SEEDS:
-        settings->seeds_given = true;
-        settings->seeds = value;
-        return cli_range("seeds", value, &settings->first, &settings->last);
+        return take_seeds(settings, value);
     case FUZZ_SHARD:
         return campaign_shard_parse(value, &settings->shard);
     case FUZZ_FINDINGS:
@@ -459,7 +476,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
     settings->whole_first = settings->first;
     settings->whole_last = settings->last;
     if (settings->shard.of > 0 && !settings->seeds_given) {
-        cli_error("--shard", "this option requires --seeds, the range to split into shards");
+        cli_error("--shard", "this option requires --seeds A..B, the range to split into shards");
         return CLI_USAGE;
     }
     if (!campaign_shard_take(&settings->shard, &settings->first, &settings->last)) {
@@ -500,7 +517,7 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
         .ask = {.guest = campaign_guest()},
         .only = CAMPAIGN_ROW_SEVERAL,
         .first = 1,
-        .last = UINT64_MAX / 2,
+        .last = LAST_SEED,
         .jobs = cores < 1 ? 1 : (cores > CLI_JOBS_MAX ? CLI_JOBS_MAX : (uint64_t)cores)};
     struct deferred *deferred = calloc((size_t)argc + 1, sizeof(*deferred));
     int result = CLI_USAGE;

@@ -77,4 +77,7 @@ bool unmodified_take_rival(const char *servers);
 int unmodified_compare(const struct scenario *scenario, uint64_t seed, uint64_t tolerance_us,
                        bool json);
 
+/* The path of the interpreter that `python3` starts; NULL if there is none. */
+char *unmodified_python(void);
+
 #endif

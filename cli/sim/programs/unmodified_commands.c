@@ -297,6 +297,13 @@ static char *with_here(const char *text, const char *here)
 static bool split(struct command_room *room, const char *here, const char *command, char *storage)
 {
     pipe_split(command, storage, room->words);
+    for (char **word = room->words; *word != NULL; word++) {
+        *word = strcmp(*word, "{python}") == 0 ? unmodified_python() : *word;
+        if (*word == NULL) {
+            return refuse(room, "{python} needs a working python3 in the PATH; install it, or "
+                                "write the path of an interpreter");
+        }
+    }
     for (char **word = room->words; here != NULL && *word != NULL; word++) {
         *word = with_here(*word, here);
         if (*word == NULL) {

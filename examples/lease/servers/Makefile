@@ -3,6 +3,8 @@ TERRARIUM ?= terrarium
 # The faults that your system promises to survive, such as: --profile crash --omit tear
 FAULTS ?= --profile all
 BUDGET ?= 2m
+# The first seed. The same seeds give the same worlds, so only other seeds search anew.
+SEED ?= 1
 PROGRAMS = --programs lease.programs
 
 test: smoke replay search
@@ -10,12 +12,13 @@ test: smoke replay search
 smoke:
 	$(TERRARIUM) sim run smoke.scn $(PROGRAMS) --keep smoke-run
 
+# For each saved finding, this says whether its bug is fixed.
 replay:
-	$(if $(wildcard found/*.scn),$(TERRARIUM) sim run found $(PROGRAMS) --quiet)
+	$(if $(wildcard found/*.scn),$(TERRARIUM) sim run found $(PROGRAMS) --strict --quiet)
 
 # Without --plain, further runs find out which kinds of faults a finding needs.
 search:
-	$(TERRARIUM) sim fuzz search.scn $(PROGRAMS) $(FAULTS) --budget $(BUDGET) --strict --findings 1 --plain --save found
+	$(TERRARIUM) sim fuzz search.scn $(PROGRAMS) $(FAULTS) --seeds $(SEED).. --budget $(BUDGET) --strict --findings 1 --plain --save found
 
 .PHONY: test smoke replay search
 .NOTPARALLEL:

@@ -1,29 +1,39 @@
 # Runs `make test` on GitHub Actions, if this folder is the root of your repository.
-# Set the repository variable TERRARIUM_GIT_URL to the address from which you have cloned Terrarium.
 name: terrarium
-on: [push, pull_request]
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+env:
+  # Write here the address from which you have cloned Terrarium. The job uses no secret or variable of the
+  # repository, so that it also works for a pull request from a fork.
+  TERRARIUM_GIT_URL: ''
 permissions:
   contents: read
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 90
     container:
       image: debian:12
       options: --init --security-opt seccomp=unconfined --security-opt apparmor=unconfined --cap-add SYS_ADMIN
     steps:
       - name: Build Terrarium
-        env:
-          TERRARIUM_GIT_URL: ${{ vars.TERRARIUM_GIT_URL }}
         run: |
           apt-get update && apt-get install -y --no-install-recommends ca-certificates git make python3
-          git clone --depth 1 -- "${TERRARIUM_GIT_URL:?set this repository variable}" /opt/terrarium
+          git clone --depth 1 -- "${TERRARIUM_GIT_URL:?set it in .github/workflows/terrarium.yml}" /opt/terrarium
           /opt/terrarium/dev build
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       # Build or install your servers here.
-      - run: make test TERRARIUM=/opt/terrarium/build/terrarium BUDGET=10m
+      - name: Test a change, always with the same seeds
+        if: github.event_name != 'schedule'
+        run: make test TERRARIUM=/opt/terrarium/build/terrarium BUDGET=5m
+      - name: Search at night, with new seeds
+        if: github.event_name == 'schedule'
+        run: make test TERRARIUM=/opt/terrarium/build/terrarium BUDGET=30m SEED="${GITHUB_RUN_NUMBER}000001"
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
