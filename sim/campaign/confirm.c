@@ -10,10 +10,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#define NEAR_REPORTED_LEAST 3u
-#define NEAR_REPORTED_MAX   30u
-#define LINES_WATCHED       256u
-#define REMIND_US           30000000u /* without a terminal */
+#define NEAR_REPORTED_LEAST  3u
+#define NEAR_REPORTED_MAX    30u
+#define NEAR_REPORTED_EVENTS 40000u /* about 10 CPU seconds of small servers */
+#define START_EVENTS         400u   /* the start of a server costs about so many */
+#define LINES_WATCHED        256u
+#define REMIND_US            30000000u /* without a terminal */
 
 /* Some worlds of one file: that file itself, or a range of its nearby worlds. */
 struct round {
@@ -74,7 +76,8 @@ static void take_report(const struct round *round, const struct run *run,
 
     slot->failure.result = report->result;
     slot->failure.seed = report->seed;
-    slot->events = report->counts.events;
+    slot->events =
+        report->counts.events + START_EVENTS * evidence_all(&report->evidence, EVIDENCE_STARTS);
     slot->again = saved_is_violated_again(saved_violation(round->ask->scenario), report);
     slot->known = campaign_is_known(round->ask->known, world, report);
     slot->judged = saved_is_judged(world, &report->evidence);
@@ -296,7 +299,7 @@ void confirm_run(const struct confirm_ask *ask, struct confirmation *result)
                                   .first = 1,
                                   .count = nearby.count / 2 < NEAR_REPORTED_MAX ? nearby.count / 2
                                                                                 : NEAR_REPORTED_MAX,
-                                  .events_limit = nearby.events / 2 + 1});
+                                  .events_limit = NEAR_REPORTED_EVENTS + nearby.events / 4});
     }
     scenario_drop(reported);
 }

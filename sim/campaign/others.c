@@ -138,7 +138,7 @@ static uint64_t distance(const struct others_group *group, const struct candidat
     return sum;
 }
 
-/* Of the two most similar candidates, the one with the higher seed goes. The first finding stays. */
+/* Of the two most similar candidates, the higher seed goes. The first finding always stays. */
 static void remove_closest(struct others_group *group)
 {
     struct candidate *kept = group->kept;

@@ -124,8 +124,8 @@ typedef uint64_t campaign_probes;
 #define CAMPAIGN_TWICE       20u
 #define CAMPAIGN_WORLD_CPU_S 600 /* no world takes a second, but valgrind and sanitizers are slow */
 /* These functions return false if the world could not be run or was interrupted. campaign_play
- * leaves `needs` unknown, and campaign_needs determines it if it can by that wall time. `probes` and `conduct` may be
- * NULL. */
+ * leaves `needs` unknown, and campaign_needs determines it if it can by that wall time.
+ * `probes` and `conduct` may be NULL. */
 bool campaign_play(const struct random_ask *ask, struct bytes *text,
                    struct campaign_outcome *outcome, campaign_probes *probes,
                    struct campaign_conduct *conduct);

@@ -157,6 +157,10 @@ static void tell_kind(struct campaign *campaign, struct campaign_kind *kind)
                campaign_put_title(kind->name, &kind->story, title));
         if (!waits) {
             campaign_kind_print_story(stdout, &campaign->report, kind);
+        } else if (kind->story.what[0] != 0) {
+            printf("  before shrinking, at %llu.%06llu: %s\n",
+                   (unsigned long long)(kind->story.at_us / 1000000),
+                   (unsigned long long)(kind->story.at_us % 1000000), kind->story.what);
         }
         fflush(stdout);
     }

@@ -194,6 +194,8 @@ void cli_shrunk_print(FILE *out, const struct scenario *scenario)
         count += is_shown(&scenario->lines[i]) ? 1 : 0;
     }
     if (count == 0 || count > SHOWN_LINES_MAX) {
+        fprintf(out, "  shrunk to %u timed lines%s%.*s\n", count,
+                places.len == 0 ? "" : ", in which ", (int)places.len, (const char *)places.at);
         return;
     }
     fprintf(out, "  shrunk to these lines%s%.*s:\n", places.len == 0 ? "" : ", in which ",

@@ -29,7 +29,7 @@ void cli_shrunk_write_draft(const struct cli_shrunk *shrunk, const struct shrink
 void cli_shrunk_save_programs(const char *path, struct span text);
 /* Print the timed lines of a saved finding, if they are few. */
 void cli_shrunk_print(FILE *out, const struct scenario *scenario);
-/* Append the comments for a world that has not been shrunk. `violated` is NULL if it has not failed. */
+/* Append the comments for a whole world. `violated` is NULL if it has not failed. */
 struct cli_whole {
     const char *violated, *message;
     uint64_t failed_us;

@@ -154,6 +154,7 @@ programs_test(threads simulation 20 threads.py in_c stall_line shrinking loops o
               print_triggers random_device)
 programs_test(threads.languages programs 250 threads.py in_c in_go in_python in_java LONG)
 programs_test(regressions simulation 15 regressions.py needs commands early_crash notes)
+programs_test(fixes simulation 30 fixes.py)
 programs_test(shrinking simulation 8 shrinking.py episodes renamed_nodes blamed_server endless_outage failed_start checker
               killed exact_programs)
 programs_test(shrinking.interrupt programs 15 shrinking.py interrupted)

@@ -77,7 +77,7 @@ def early_crash():
     client = ('--program', f'client={SERVICE} client')
     file, _ = save('cluster programs nodes=1 service=set\nworkload clients=1\nwarmup 0s\n', '--profile', 'quiet',
                    '--program', 'node=sh -c "sleep 0.5; kill -SEGV $$"', *client)
-    sim('run', file, '--program', f'node=sh -c "sleep 9; exec {SERVICE} server {{data}}"', *client)
+    sim('run', file, '--nearby', 0, '--program', f'node=sh -c "sleep 9; exec {SERVICE} server {{data}}"', *client)
 
 
 def notes():
@@ -88,12 +88,13 @@ def notes():
     check('fingerprint is' not in sim(*command, code=1) + sim(*command, '--json', code=1), 'nothing has changed')
     for reads in range(1, 20):  # a change that is no fix
         Path('node.sh').write_text('head -c1 /dev/urandom >/dev/null\n' * reads + UNLUCKY)
-        done = subprocess.run([PROGRAM, 'sim', *command, '--json', '--strict'], capture_output=True, text=True)
+        done = subprocess.run([PROGRAM, 'sim', *command, '--json', '--strict', '--nearby', '0'], capture_output=True,
+                              text=True)
         if done.returncode == 0:
             break
     expect('the lines of JSON', len(objects(done.stdout)), len(done.stdout.splitlines()))
-    expect_text('the notes', done.stderr, '(?s)its fingerprint is.*may only be luck')
-    sim(*shlex.split(re.search('run: terrarium sim (.*)', done.stderr)[1]), code=1)
+    expect_text('the notes', done.stderr, '(?s)its fingerprint is.*confirms no fix')
+    expect_text('the nearby worlds', sim(*command, code=1), 'STILL FAILS in')
 
 
 def old_runs():

@@ -118,7 +118,7 @@ static void name_template_line(const struct scn_line *line, struct run_noop *noo
     noop->key = (uint32_t)hash | 1u << 31;
 }
 
-/* A saved finding ends soon after its failure, so it owes evidence only for what it has violated. */
+/* A saved finding ends soon after its failure, so it owes evidence only for its violation. */
 static bool is_waived_by_finding(const struct run *run, const struct run_noop *like)
 {
     static const char *const of_short_runs[] = {"check-off", "cut-short", "nothing-acknowledged",

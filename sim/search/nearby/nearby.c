@@ -10,6 +10,7 @@
 #define SEGMENTS         16u
 #define SEGMENT_US       250000u /* the shortest; other worlds have 4, 16 or 64 times that */
 #define SHIFT_US         1000000u
+#define LARGE_SHIFT_US   8000000u /* the servers then have more data when the faults come */
 #define SMALL_SHIFT_US   100000u
 #define AFTER_FAILURE_US 10000000u
 /* The generator of random worlds stays within these limits, too. */
@@ -247,11 +248,12 @@ static void choose_changes(struct writer *writer, const struct nearby_rules *rul
 {
     struct rand *rand = &writer->rand;
     const bool moves = rand_below(rand, 2) == 0;
+    const uint64_t shift_us = rand_below(rand, 3) == 0 ? LARGE_SHIFT_US : SHIFT_US;
 
     writer->seed = 1 + rand_below(rand, SEEDS);
     writer->varies_workload = rand_below(rand, 3) != 0 && !gently && !rules->own_workload;
     writer->varies_counts = moves && !gently;
-    writer->warp.shift_us = moves ? rand_below(rand, gently ? SMALL_SHIFT_US : SHIFT_US) : 0;
+    writer->warp.shift_us = moves ? rand_below(rand, gently ? SMALL_SHIFT_US : shift_us) : 0;
     writer->warp.segment_us = (uint64_t)SEGMENT_US << 2 * rand_below(rand, 4);
     for (uint32_t i = 0; i < SEGMENTS; i++) {
         writer->warp.percents[i] = moves && !gently ? draw_percent(writer) : 100;

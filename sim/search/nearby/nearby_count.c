@@ -1,8 +1,8 @@
 /* nearby_count.c - how many nearby worlds a fix must pass. */
 #include "sim/search/nearby/nearby.h"
 
-/* An incomplete fix may leave a tenth of the failures, and should still be rejected. */
-#define FAILURES_WANTED     30u
+/* An incomplete fix may leave a twentieth of the failures, and should still be rejected. */
+#define FAILURES_WANTED     60u
 #define WANTED_LIMIT_US     35000000u  /* of CPU time, to reach FAILURES_WANTED */
 #define ENOUGH_LIMIT_US     180000000u /* the same for NEARBY_FAILURES_ENOUGH */
 #define WORLDS_LEAST        6u

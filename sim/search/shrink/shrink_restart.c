@@ -1,5 +1,5 @@
-/* shrink_restart.c - first guesses for the failures that a restart exposes. Each replaces all faults
- * of a world with one or two, so it saves most of the long trials if it is right. */
+/* shrink_restart.c - first guesses for the failures that a restart exposes. Each replaces all
+ * faults of a world with one or two, so it saves most of the long trials if it is right. */
 #include "sim/search/shrink/shrink_in.h"
 
 #include "base/array.h"

@@ -1,4 +1,4 @@
-/* shrink_unusual.c - tests whether a world with programs needs the faults that many systems exclude.
+/* shrink_unusual.c - tests whether a world needs the faults that many systems exclude.
  *
  * Users dismiss a finding that needs one. A single run without the fault may pass only because its
  * schedule differs, so its nearby worlds must pass too. */
@@ -21,7 +21,7 @@ static bool has_kind(const struct scn_line *line, const char *kind)
     return own != NULL && strcmp(own, kind) == 0;
 }
 
-/* An `at` line keeps its time, on which the next lines depend. Returns false if nothing has gone. */
+/* An `at` line keeps its time, on which the next lines depend. False if nothing has gone. */
 static bool write_without(struct shrink *shrink, const char *kind)
 {
     bool any = false;
