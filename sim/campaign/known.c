@@ -124,7 +124,7 @@ static bool contains(const char *title, const char *part)
 }
 
 /* The user may have pasted the error with its numbers. Those of a frame are part of its name. */
-static bool has_cause(const struct run_story *story, const char *title, const char *entry)
+static bool matches(const struct run_story *story, const char *title, const char *entry)
 {
     const char *frame = strstr(entry, CAMPAIGN_FRAME);
     char error[CAMPAIGN_TITLE_BYTES];
@@ -133,17 +133,21 @@ static bool has_cause(const struct run_story *story, const char *title, const ch
     snprintf(error, sizeof(error), "%.*s",
              frame == NULL ? (int)strlen(entry) : (int)(frame - entry), entry);
     run_put_cause(error, cause);
-    return contains(story->cause, cause) && (frame == NULL || contains(title, frame));
+    return contains(title, entry) ||
+           (contains(story->cause, cause) && (frame == NULL || contains(title, frame)));
 }
 
 static uint32_t find_entry(const struct known_findings *known, const char *name,
                            const struct run_story *story)
 {
     char title[CAMPAIGN_TITLE_BYTES];
+    char mangled[CAMPAIGN_TITLE_BYTES];
 
     campaign_put_title(name, story, title);
+    campaign_put_title_with(name, story, story->frame, mangled);
     for (uint32_t i = 0; i < known->count; i++) {
-        if (contains(title, known->at[i].text) || has_cause(story, title, known->at[i].text)) {
+        if (matches(story, title, known->at[i].text) ||
+            matches(story, mangled, known->at[i].text)) {
             return i;
         }
     }

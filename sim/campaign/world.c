@@ -14,6 +14,7 @@
 #include "sim/search/random/twins_space.h"
 #include "sim/search/shrink/shrink.h"
 #include "sim/search/stop.h"
+#include "sim/support/demangle.h"
 
 #include <string.h>
 #include <time.h>
@@ -340,18 +341,29 @@ static void take_obligations(const struct random_ask *ask, const struct run *run
     }
 }
 
-const char *campaign_put_title(const char *name, const struct run_story *story,
-                               char title[CAMPAIGN_TITLE_BYTES])
+const char *campaign_put_title_with(const char *name, const struct run_story *story,
+                                    const char *frame, char title[CAMPAIGN_TITLE_BYTES])
 {
     struct text text;
 
     text_init(&text, title, CAMPAIGN_TITLE_BYTES);
     text_format(&text, "%s%s%s%s%s", name, story->kind[0] == 0 ? "" : ": ", story->kind,
                 story->cause[0] == 0 ? "" : ": ", story->cause);
-    if (story->frame[0] != 0) {
-        text_format(&text, CAMPAIGN_FRAME "%s)", story->frame);
+    if (frame[0] != 0) {
+        text_format(&text, CAMPAIGN_FRAME "%s)", frame);
     }
     return title;
+}
+
+const char *campaign_put_title(const char *name, const struct run_story *story,
+                               char title[CAMPAIGN_TITLE_BYTES])
+{
+    char room[RUN_STORY_FRAME_BYTES];
+    struct text frame;
+
+    text_init(&frame, room, sizeof(room));
+    demangle_put(&frame, story->frame);
+    return campaign_put_title_with(name, story, room, title);
 }
 
 bool campaign_same_group(const struct run_story *one, const struct run_story *other)

@@ -88,6 +88,9 @@ bool campaign_is_known(const struct known_findings *known, const struct scenario
 /* The name of a failure and its cause, which together identify a group of findings. */
 const char *campaign_put_title(const char *name, const struct run_story *story,
                                char title[CAMPAIGN_TITLE_BYTES]);
+/* The same with this text in the place of the demangled frame. */
+const char *campaign_put_title_with(const char *name, const struct run_story *story,
+                                    const char *frame, char title[CAMPAIGN_TITLE_BYTES]);
 
 /* The value of "verdict" in JSON. */
 static inline const char *campaign_verdict_word(const struct campaign_outcome *outcome)

@@ -1,6 +1,7 @@
 #include "sim/report/story.h"
 
 #include "sim/report/evidence.h"
+#include "sim/support/demangle.h"
 
 #include <string.h>
 
@@ -157,7 +158,12 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
         fprintf(out, "  features: %s\n", story->features);
     }
     if (story->frame[0] != 0) {
-        fprintf(out, "  top frame: %s\n", story->frame);
+        char room[RUN_STORY_TEXT_BYTES];
+        struct text name;
+
+        text_init(&name, room, sizeof(room));
+        demangle_put(&name, story->frame);
+        fprintf(out, "  top frame: %s\n", room);
     }
     if (story->states[0] != 0) {
         fprintf(out, "  servers: %s\n", story->states);
