@@ -10,6 +10,7 @@
 #include "base/ensure.h"
 #include "base/strings.h"
 #include "sim/support/shared_codec.h"
+#include "sim/world/content.h"
 #include "sim/world/world.h"
 
 #define TRACE_LINE_MAX  512u
@@ -126,6 +127,7 @@ void sim_trace_record(struct sim *sim, const struct sim_event *event, const char
     if (event->at == SIM_AT_SEND && event->arrival_us == UINT64_MAX) {
         text_str(&line.text, event->port == 0 ? " lost" : " held"); /* datagrams are not kept */
     }
+    sim_put_record_content(sim, event, &line.text);
     trace_end(sim, &line);
 }
 
@@ -261,6 +263,9 @@ void sim_trace_effect(struct sim *sim, const struct sim_process *p, const struct
     trace_begin(sim, &line, p->index, fx_kind_name(effect->kind),
                 effect->kind == FX_POST ? effect->process : SIM_NONE);
     trace_other(&line.text, effect);
+    if (effect->kind == FX_SEND && p->program != NULL) { /* its port may have no codec */
+        sim_put_content(&line.text, effect->bytes);
+    }
     trace_end(sim, &line);
 }
 

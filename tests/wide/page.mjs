@@ -134,6 +134,18 @@ async function textStaysText () {
   await page.close()
 }
 
+async function contents () {
+  const { page, complaints, text } = await open('contents')
+  await page.locator('#query').fill('content')
+  await page.locator('#lines button', { hasText: 'onerror' }).first().click()
+  const shown = await text('dd.content'), names = await page.locator('#moment-body dt').allInnerTexts()
+  check('markup and binary data in a message are shown as text', complaints.length === 0 && await page.locator('img').count() === 0 &&
+    shown === String.raw`</script><img src=x onerror=alert(1)> zxid=7 /a\x00\xff\x1b[2J`, `${shown}; ${complaints.join('; ')}`)
+  check('its bytes are not taken for fields', names.join() === 'sent,arrives,bytes,content', names.join())
+  await page.screenshot({ path: `${pictures}/contents.png`, fullPage: true })
+  await page.close()
+}
+
 // Seconds of the processor are counted, since other programs may be busy on this machine, and the best of a few tries.
 async function large () {
   const { page } = await open('large')
@@ -249,7 +261,7 @@ async function looks () {
   }
 }
 
-for (const part of [sentences, walk, search, lesson, textStaysText, whatIf, ...clusterParts({ open, check, place, pictures }), forEverybody, large, looks]) {
+for (const part of [sentences, walk, search, lesson, textStaysText, contents, whatIf, ...clusterParts({ open, check, place, pictures }), forEverybody, large, looks]) {
   // PARTS="walk search" runs only those parts.
   if (process.env.PARTS?.split(' ').includes(part.name) ?? true) {
     await part()

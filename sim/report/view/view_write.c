@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "base/strings.h"
 #include "sim/support/release.h"
+#include "sim/world/content.h"
 #include "sim/world/twin.h"
 
 /* Times are signed in a recording, so that UINT64_MAX appears as -1. */
@@ -111,6 +112,7 @@ void view_fields(struct run *played, const struct sim_event *event, struct text 
     if (run->guest->words != NULL) {
         run_words(played, event, text);
     }
+    sim_put_record_content(run->sim, event, text);
 }
 
 /* ---- states ---- */

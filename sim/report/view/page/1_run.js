@@ -307,8 +307,14 @@ class Run {
         if (sent < 0 || this.kind[sent] !== SENT) {
             return '';
         }
-        const text = ' ' + this.strings[this.c[sent]], at = text.indexOf(' ' + name + '=');
+        const text = ' ' + this.message(sent).fields, at = text.indexOf(' ' + name + '=');
         return at < 0 ? '' : shortZxid(text.slice(at + name.length + 2).split(' ', 1)[0]);
+    }
+
+    /** The fields of a message, and apart from them its first bytes, which can look like fields. @param {number} sent */
+    message(sent) {
+        const text = this.strings[this.c[sent]], found = /(?:^| )content="((?:[^"\\]|\\.)*)"(\.\.\.)?$/.exec(text);
+        return {fields: text.slice(0, found?.index), content: found ? found[1].replace(/\\"/g, '"') + (found[2] ? '…' : '') : ''};
     }
 
     /** The stable code of a timeline line; '' for other events, and for lines to which the guest gave no code.

@@ -71,7 +71,7 @@ const ZH_SCRIPTS = {
     'share of runs continued from this point that end in the violation': '从此处继续运行，最终出现该违例的比例',
     'Before the start of the run': '运行开始之前', 'Related events': '相关事件', 'Messages that led to this event, newest first': '引发此事件的消息（由近及远）',
     'Messages that {0} received before this event': '{0} 在此事件之前收到的消息', 'Events in the same step': '同一步中的事件',
-    sent: '发出', '{0} by {1}': '{0}，由 {1} 发出', arrives: '送达', never: '没有送达', '{0} at {1}, after {2}': '{0} 到达 {1}，用时 {2}',
+    sent: '发出', '{0} by {1}': '{0}，由 {1} 发出', arrives: '送达', never: '没有送达', content: '内容', '{0} at {1}, after {2}': '{0} 到达 {1}，用时 {2}',
     field: '字段', original: '原值', altered: '篡改后', 'Altered by a Byzantine node': '被拜占庭节点篡改', 'an unknown message': '一条未知消息',
     '{0} from {1}: {2}': '{1} 发来的 {0}：{2}', 'No state has been recorded yet.': '还没有记录任何状态。', 'Show all {0}': '显示全部 {0}',
     'Matching events': '匹配的事件', Timeline: '时间线', 'No events.': '没有事件。', '✓ held': '✓ 成立', '✗ failed': '✗ 不成立', '… open': '… 未定',

@@ -110,7 +110,7 @@ const KEY_FIELDS = ['order', 'ballot', 'view', 'term', 'height', 'leader', 'err'
 
 /** Up to two key values of a message, such as "1.p3 blue" or "view 1 seq 4". @param {Run} run @param {number} sent */
 function keyValues(run, sent) {
-    const text = run.strings[run.c[sent]], fields = new Map(parseFields(text)), path = /(?:^| )(\/\S*)/.exec(text)?.[1];
+    const text = run.message(sent).fields, fields = new Map(parseFields(text)), path = /(?:^| )(\/\S*)/.exec(text)?.[1];
     const known = KEY_FIELDS.filter(name => fields.has(name) && fields.get(name) !== 'OK');
     if (known.length === 0 && path) {
         return shortPath(path);

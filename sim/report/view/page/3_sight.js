@@ -122,7 +122,7 @@ function sightOfEquivocation(run, end) {
             traitors.add(run.who[i]);
         } else if (run.kind[i] === SENT && traitors.has(run.who[i])) {
             const told = withinStep(run, i).filter(at => run.kind[at] === SENT && run.b[at] === run.b[i]);
-            const [field, ...values] = [...new Set(told.map(at => run.strings[run.c[at]].split(' ', 1)[0]))]
+            const [field, ...values] = [...new Set(told.map(at => run.message(at).fields.split(' ', 1)[0]))]
                 .flatMap((text, n) => n === 0 ? text.split('=') : text.split('=')[1]);
             if (values.length > 1) {
                 const name = run.strings[run.b[i]].toLowerCase(), who = nameOf(run, run.who[i]);

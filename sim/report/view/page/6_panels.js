@@ -78,12 +78,13 @@ function messageFields(run, sent) {
     const rows = [[tr`sent`, tr`${timeWords(run.time[sent])} by ${nameOf(run, run.who[sent])}`],
         [tr`arrives`, lost ? tr`never` :
             tr`${timeWords(run.arrival[sent])} at ${nameOf(run, run.a[sent])}, after ${timeWords(run.arrival[sent] - run.time[sent])}`]];
-    const fields = run.strings[run.c[sent]].match(/[^\s=]+=(?:"(?:[^"\\]|\\.)*"|\S*)/g) ?? [];
+    const message = run.message(sent), fields = message.fields.match(/[^\s=]+=(?:"(?:[^"\\]|\\.)*"|\S*)/g) ?? [];
     for (const field of fields) {
         const equal = field.indexOf('=');
         rows.push([field.slice(0, equal), shortZxid(field.slice(equal + 1))]);
     }
-    return make('dl', {}, ...rows.flatMap(([name, value]) => [make('dt', {}, name), make('dd', {}, value)]));
+    const content = message.content === '' ? [] : [make('dt', {}, tr`content`), make('dd', {class: 'content'}, message.content)];
+    return make('dl', {}, ...rows.flatMap(([name, value]) => [make('dt', {}, name), make('dd', {}, value)]), ...content);
 }
 
 /** The original and the altered values of a message; nothing for an honest one. @param {Alteration[]} alterations */

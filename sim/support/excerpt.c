@@ -1,0 +1,71 @@
+#include "sim/support/excerpt.h"
+
+#include "base/array.h"
+
+/* The length of the character at `at`; 0 if it is malformed or invisible. */
+static size_t visible_size(struct span bytes, size_t at)
+{
+    /* Controls, and the characters that break a line, reverse its direction or have no width. */
+    static const uint32_t hidden[][2] = {
+        {0, 0x1f},        {0x7f, 0x9f},     {0xad, 0xad},     {0x61c, 0x61c},   {0x200b, 0x200f},
+        {0x2028, 0x202e}, {0x2060, 0x206f}, {0xfeff, 0xfeff}, {0xfff0, 0xffff}, {0xe0000, 0xe0fff}};
+    const size_t size = text_utf8_size(span_make(bytes.at + at, bytes.len - at));
+    uint32_t code = bytes.at[at] & (0xffu >> size);
+
+    for (size_t i = 1; i < size; i++) {
+        code = code << 6 | (bytes.at[at + i] & 0x3fu);
+    }
+    for (uint32_t i = 0; i < ARRAY_COUNT(hidden); i++) {
+        if (code >= hidden[i][0] && code <= hidden[i][1]) {
+            return 0;
+        }
+    }
+    return size;
+}
+
+/* Binary data has well-formed characters by chance, which would hide the values of their bytes. */
+static bool begins_with_text(struct span bytes, size_t len)
+{
+    for (size_t at = 0, size; at < bytes.len && at < len; at += size) {
+        size = text_utf8_size(span_make(bytes.at + at, bytes.len - at));
+        if (size == 0 || bytes.at[at] < '\t') {
+            return false;
+        }
+    }
+    return true;
+}
+
+void excerpt_put_quoted(struct text *text, struct span bytes, size_t width)
+{
+    const bool is_text = begins_with_text(bytes, width);
+    const size_t end = text->len + width;
+    size_t at = 0;
+
+    text_char(text, '"');
+    while (at < bytes.len && text->len <= end && !text->cut) {
+        const size_t size = is_text ? visible_size(bytes, at) : 0;
+
+        if (size > 1) {
+            text_span(text, span_make(bytes.at + at, size));
+        } else if (bytes.at[at] == '\r') {
+            text_str(text, "\\r");
+        } else {
+            text_quoted(text, span_make(bytes.at + at, 1));
+        }
+        at += size > 1 ? size : 1;
+    }
+    text_str(text, at < bytes.len ? "\"..." : "\"");
+}
+
+void excerpt_put_plain(struct text *text, struct span bytes)
+{
+    for (size_t at = 0, size; at < bytes.len; at += size) {
+        size = visible_size(bytes, at);
+        if (size > 0) {
+            text_span(text, span_make(bytes.at + at, size));
+        } else {
+            size = 1;
+            text_quoted(text, span_make(bytes.at + at, size));
+        }
+    }
+}

@@ -1,0 +1,13 @@
+/* excerpt.h - shows bytes of unknown meaning as one line of text that is safe for a terminal. */
+#ifndef SIM_SUPPORT_EXCERPT_H
+#define SIM_SUPPORT_EXCERPT_H
+
+#include "base/text.h"
+
+/* Append the first bytes in quotes, in about `width` characters, and "..." if more follow. UTF-8
+ * stays as it is if all these bytes are text. The escapes are \r and those of text_quoted. */
+void excerpt_put_quoted(struct text *text, struct span bytes, size_t width);
+/* Append all bytes, and escape only those that are not visible text. */
+void excerpt_put_plain(struct text *text, struct span bytes);
+
+#endif
