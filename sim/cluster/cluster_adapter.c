@@ -389,6 +389,13 @@ static void adapter_end(struct sim_program *program)
     inner->end(inner);
 }
 
+static int64_t adapter_backlog_room(struct sim_program *program, uint16_t port, uint16_t peer_port)
+{
+    struct sim_program *inner = ((struct adapter *)program)->inner;
+
+    return inner->backlog_room(inner, port, peer_port);
+}
+
 struct sim_program *cluster_adapter(struct guest_run *run, uint32_t process,
                                     struct sim_program *inner)
 {
@@ -397,11 +404,13 @@ struct sim_program *cluster_adapter(struct guest_run *run, uint32_t process,
     if (adapter == NULL) {
         return NULL;
     }
-    *adapter = (struct adapter){
-        .program = {.step = adapter_step, .end = adapter_end, .refusals = inner->refusals},
-        .inner = inner,
-        .run = run,
-        .process = process};
+    *adapter = (struct adapter){.program = {.step = adapter_step,
+                                            .end = adapter_end,
+                                            .refusals = inner->refusals,
+                                            .backlog_room = adapter_backlog_room},
+                                .inner = inner,
+                                .run = run,
+                                .process = process};
     bytes_init(&adapter->effects, run->mem);
     bytes_init(&adapter->lines, run->mem);
     bytes_init(&adapter->scratch, run->mem);
