@@ -71,6 +71,7 @@ void unmodified_compare_depends(const struct scenario *scenario);
 void unmodified_cores_begin(struct run *run, const char *folder);
 void unmodified_cores_write(void);
 int unmodified_cores_end(void);
+void unmodified_put_stacks(struct run *run, struct bytes *out);
 
 /* ---- unmodified_against.c ---- */
 bool unmodified_take_rival(const char *servers);

@@ -1,4 +1,4 @@
-/* unmodified_cores.c - the option --core: writes the processes of programs as core files. */
+/* unmodified_cores.c - the options --core and --stacks, which look inside running programs. */
 #include "cli/sim/programs/unmodified.h"
 
 #include "command/command.h"
@@ -56,9 +56,9 @@ static void write_core(uint32_t process, const struct tracee *tracee, int signal
 
 static const struct tracer *tracer_of(uint32_t process)
 {
-    const struct sim_program *program = sim_get_program(run_face(cores.run)->sim, process);
+    const struct kernel *kernel = kernel_find(run_face(cores.run), process);
 
-    return program == NULL ? NULL : kernel_tracer(program);
+    return kernel == NULL ? NULL : kernel_tracer(kernel);
 }
 
 static void dying(const struct tracer *tracer, const struct tracee *tracee, int signal)
@@ -97,7 +97,24 @@ int unmodified_cores_end(void)
     tracer_dying = NULL;
     return cores.failed ? -1 : (int)cores.count;
 }
+
+void unmodified_put_stacks(struct run *run, struct bytes *out)
+{
+    for (uint32_t p = 0; p < run_process_count(run); p++) {
+        struct kernel *kernel = kernel_find(run_face(run), p);
+
+        if (kernel != NULL) {
+            kernel_put_stacks(kernel, out);
+        }
+    }
+}
 #else
+void unmodified_put_stacks(struct run *run, struct bytes *out)
+{
+    (void)run;
+    (void)out;
+}
+
 void unmodified_cores_begin(struct run *run, const char *folder)
 {
     (void)run;

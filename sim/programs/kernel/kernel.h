@@ -9,13 +9,18 @@
 
 #include "sim/programs/programs.h"
 
+struct kernel;
 struct tracer;
 
 /* For `make` in struct programs. */
 struct sim_program *kernel_make(struct guest_run *run, uint32_t process,
                                 const struct program_setup *setup);
-/* NULL while the program is down. */
-const struct tracer *kernel_tracer(const struct sim_program *program);
+/* NULL unless the process is a program that has started. The world's own struct sim_program of a
+ * process may be an adapter around it. */
+struct kernel *kernel_find(const struct guest_run *run, uint32_t process);
+const struct tracer *kernel_tracer(const struct kernel *kernel);
+/* Append lines with the stacks of its threads. The program cannot continue afterwards. */
+void kernel_put_stacks(struct kernel *kernel, struct bytes *out);
 /* If not NULL, this sees the absolute path of each file of the host that a program may read. */
 extern void (*kernel_reads)(const char *path);
 

@@ -213,6 +213,7 @@ struct kernel {
     } boot;
     /* The rest belongs to one incarnation. */
     struct tracer *tracer; /* NULL while it is down */
+    struct list link;      /* among the running programs */
     struct fx *fx;
     struct mem_heap heap;
     struct list processes, threads, objects, epolls, timers, signalfds, aio_contexts;
@@ -256,6 +257,8 @@ static inline bool kernel_has_quirk(const struct kernel *kernel, enum quirk quir
 }
 
 /* ---- kernel.c ---- */
+/* For the callbacks of a program that kernel_make has returned. */
+struct kernel *kernel_of(struct sim_program *program);
 /* Zeroed memory of the incarnation. */
 void *kernel_get(struct kernel *kernel, size_t size) __attribute__((returns_nonnull));
 void kernel_put(struct kernel *kernel, void *at, size_t size);

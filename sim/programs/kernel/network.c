@@ -157,7 +157,7 @@ void network_unlisten(struct kernel *kernel, const struct socket *socket)
 int64_t network_backlog_room(struct sim_program *program, uint16_t port, uint16_t peer_port)
 {
     const struct object *listener =
-        network_listener((struct kernel *)program, htons(port), htons(peer_port));
+        network_listener(kernel_of(program), htons(port), htons(peer_port));
 
     return listener == NULL ? 0 : port_backlog_room(listener);
 }

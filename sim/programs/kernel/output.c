@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "sim/programs/tracer/inspect.h"
 #include "sim/runner/builtin.h"
 
 #include <fcntl.h>
@@ -17,16 +18,6 @@
  * The C library and Python flush each line only to a terminal, and a server never exits to flush
  * the rest. But many loggers choose another format there. So only an output that may be buffered
  * looks like a terminal. */
-
-/* Go's linker puts a note with the build ID (type 4, owner "Go") into the first page. */
-static bool runs_go(const struct thread *thread)
-{
-    static const char note[] = "\4\0\0\0Go\0";
-    char start[4096];
-    const size_t len = tracee_read_proc(thread->tracee, "exe", start, sizeof(start));
-
-    return memmem(start, len, note, sizeof(note)) != NULL;
-}
 
 bool output_is_terminal(const struct thread *thread, int descriptor)
 {
@@ -46,7 +37,7 @@ bool output_is_terminal(const struct thread *thread, int descriptor)
         return false;
     }
     return kernel_has_quirk(kernel, QUIRK_TERMINAL_LOGS) ||
-           (descriptor != STDERR_FILENO && !runs_go(thread));
+           (descriptor != STDERR_FILENO && !tracee_runs_go(thread->tracee));
 }
 
 /* ---- lines ---- */

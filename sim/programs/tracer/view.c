@@ -71,6 +71,24 @@ bool tracee_find_file(const struct tracee *tracee, uint64_t at, struct text *pat
     return path->len > 0;
 }
 
+uint64_t tracee_next_code(const struct tracee *tracee, uint64_t after)
+{
+    FILE *maps = open_maps(tracee);
+    uint64_t start = 0;
+    char *line = NULL;
+    size_t room = 0;
+
+    if (maps == NULL) {
+        return 0;
+    }
+    while (start <= after && getline(&line, &room, maps) > 0) {
+        start = line[strcspn(line, " ") + 3] == 'x' ? strtoull(line, NULL, 16) : 0;
+    }
+    free(line);
+    (void)fclose(maps);
+    return start > after ? start : 0;
+}
+
 bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end,
                         struct tracee_mapping *mapping)
 {
