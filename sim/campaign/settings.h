@@ -26,7 +26,8 @@ struct campaign_settings {
     uint64_t first, last, findings, budget_us, jobs;
     uint64_t whole_first, whole_last; /* the range that first..last is a shard of */
     struct campaign_shard shard;
-    bool seeds_given, view, plain, print, timeline, probes, json, quiet, merge, strict, guided;
+    bool seeds_given, view, plain, print, timeline, stacks, probes, json, quiet, merge, strict,
+        guided;
     char **files; /* of --merge */
     uint32_t file_count;
 };

@@ -12,6 +12,7 @@
 #include "sim/report/assertions.h"
 #include "sim/report/evidence.h"
 #include "sim/report/junit.h"
+#include "sim/report/stacks.h"
 #include "sim/report/story.h"
 #include "sim/report/warnings.h"
 #include "sim/search/stop.h"
@@ -137,6 +138,7 @@ void campaign_kind_print_replay(FILE *out, const struct campaign_report *report,
     put_timeline(report, kind, &command);
     if (command.len > 0) {
         fprintf(out, "  timeline: %s\n", room);
+        cli_stacks_advise(out, &kind->story, room);
     }
 }
 

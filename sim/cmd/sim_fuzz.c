@@ -439,6 +439,7 @@ int cli_fuzz_timeline(const struct campaign_settings *settings)
     bool in_folder[] = {false};
     struct sim_run run = {.files = {.paths = paths, .in_folder = in_folder, .count = 1},
                           .seed = settings->first,
+                          .keep.stacks = settings->stacks,
                           .trace = SIM_TRACE_ROLES};
     struct random_ask ask = settings->ask;
     char note[CAMPAIGN_NOTE_BYTES];

@@ -44,6 +44,7 @@ enum fuzz_option {
     FUZZ_REPORT,
     FUZZ_PRINT,
     FUZZ_TIMELINE,
+    FUZZ_STACKS,
     FUZZ_PROBES,
     FUZZ_JSON,
     FUZZ_QUIET,
@@ -101,6 +102,8 @@ static const struct cli_option fuzz_options[] = {
                     "print the first seed's world as a scenario file, without running it"},
     [FUZZ_TIMELINE] = {"timeline", 0, NULL,
                        "run only the first seed's world, and print its timeline"},
+    [FUZZ_STACKS] = {"stacks", 0, NULL,
+                     "with --timeline: print where the threads of each program are at the end"},
     [FUZZ_PROBES] = {"probes", 0, NULL,
                      "report coverage and evidence: how many worlds reached each state, fault\n"
                      "and response, and how much each check judged"},
@@ -193,6 +196,7 @@ static bool option_set(struct campaign_settings *settings, enum fuzz_option opti
     case FUZZ_PLAIN:
     case FUZZ_PRINT:
     case FUZZ_TIMELINE:
+    case FUZZ_STACKS:
     case FUZZ_PROBES:
     case FUZZ_JSON:
     case FUZZ_QUIET:
@@ -211,6 +215,7 @@ static void flags_set(struct campaign_settings *settings, uint64_t given)
     settings->plain = (given & OPTION(PLAIN)) != 0;
     settings->print = (given & (OPTION(PRINT) | OPTION(TIMELINE))) != 0;
     settings->timeline = (given & OPTION(TIMELINE)) != 0;
+    settings->stacks = (given & OPTION(STACKS)) != 0;
     settings->probes = (given & OPTION(PROBES)) != 0;
     settings->json = (given & OPTION(JSON)) != 0;
     settings->quiet = (given & OPTION(QUIET)) != 0;
@@ -316,6 +321,10 @@ static bool settings_check(struct campaign_settings *settings, uint64_t given)
         return cli_options_accepted(settings->strict);
     }
     if (!campaign_is_possible() || !campaign_faulty_fits(&settings->ask)) {
+        return false;
+    }
+    if (settings->stacks && (!settings->timeline || !cli_traits().has_commands)) {
+        cli_error("--stacks", "this option requires --timeline, and --program or --programs");
         return false;
     }
     settings->byzantine = campaign_is_byzantine(&settings->ask);
@@ -661,7 +670,7 @@ const struct cli_command cli_sim_fuzz = {
     CLI_OPTIONS(fuzz_options),
     .page = "docs/simulate/fuzzing.md",
     .shared = &cli_scenario_options,
-    .zookeeper_only = OPTION(SERVERS),
+    .zookeeper_only = OPTION(SERVERS) | OPTION(STACKS),
     .topics =
         (const struct cli_topic[]){
             {"Byzantine faults (docs/simulate/bft.md)",

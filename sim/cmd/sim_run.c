@@ -11,6 +11,7 @@
 #include "sim/report/evidence.h"
 #include "sim/report/junit.h"
 #include "sim/report/plot_file.h"
+#include "sim/report/stacks.h"
 #include "sim/report/story.h"
 #include "sim/report/view/view.h"
 #include "sim/report/warnings.h"
@@ -178,6 +179,22 @@ static void compare_saved(const struct scenario *scenario, uint64_t seed, uint64
     }
 }
 
+static void advise_stacks(const struct sim_run *settings, const struct scenario *scenario,
+                          const struct run_report *report, bool among_seeds)
+{
+    char room[CLI_TESTED_BYTES + 5 * PATH_MAX];
+    struct text replay;
+
+    if (settings->keep.stacks || report->story == NULL) {
+        return;
+    }
+    text_init(&replay, room, sizeof(room));
+    text_format(&replay, "%s ", cli_again("run"));
+    cli_shell_word(&replay, scenario->file);
+    text_format(&replay, " --seed %llu", (unsigned long long)report->seed);
+    cli_stacks_advise(stdout, report->story, among_seeds ? room : NULL);
+}
+
 /* Run one seed and print the result. `sum` is NULL if the run repeats one of a range of seeds. */
 static int play_one(const struct sim_run *settings, struct run *run, uint64_t seed,
                     struct cli_json_sum *sum)
@@ -228,7 +245,9 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
     } else if (!settings->quiet || report.result != RUN_GOOD) {
         cli_report_verdicts(stdout, scenario, &report);
         cli_story_print(stdout, report.story, CLI_STORY_REST | (telling ? 0 : CLI_STORY_FAULTS));
+        advise_stacks(settings, scenario, &report, sum == NULL);
     }
+    sim_keep_print_stacks(&keep, settings->json ? stderr : stdout);
     if (!settings->json && !settings->quiet) {
         print_workload(settings, scenario, &report);
         cli_assertions_print(stdout, report.assertions);
@@ -429,7 +448,8 @@ static int compare_seeds(const struct sim_run *settings, const struct scenario *
 bool sim_run_is_single(const struct sim_run *settings)
 {
     return settings->seed != 0 || settings->plot != NULL || settings->history != NULL ||
-           settings->keep.folder != NULL || settings->saved.nearby == SIM_NEARBY_ONE ||
+           settings->keep.folder != NULL || settings->keep.stacks ||
+           settings->saved.nearby == SIM_NEARBY_ONE ||
            (settings->view.path != NULL && !settings->seeds_given);
 }
 
@@ -455,7 +475,7 @@ static int play_scenario(struct sim_run *settings, const struct scenario *scenar
     } else {
         settings->shortened =
             has_seeds && first < last
-                ? "--plot, --view, --history and --keep run only the first of the "
+                ? "--plot, --view, --history, --stacks and --keep run only the first of the "
                   "file's seeds; omit them to test all seeds, or use --seed"
                 : NULL;
         result = play_one(settings, run, has_seeds ? first : settings->seed, &settings->sum);

@@ -8,17 +8,21 @@
 #include "sim/report/run.h"
 #include "sim/runner/inspect.h"
 
-/* --keep and --core: sim_run_keep.c. The functions print their errors. */
+/* --keep, --core and --stacks: sim_run_keep.c. The functions print their errors. */
 struct sim_keep {
     const char *folder; /* NULL: nothing is kept */
-    bool cores, failed;
+    bool cores, stacks, failed;
     uint64_t core_us; /* UINT64_MAX: at the failure */
     struct run_keeper keeper;
+    struct mem_heap heap;
+    struct bytes stack_lines;
 };
 bool sim_keep_parse_core(const char *value, struct sim_keep *keep);
 bool sim_keep_ready(const struct sim_keep *keep);
 /* For run_options.keeper. */
 const struct run_keeper *sim_keep_follow(struct sim_keep *keep);
+/* Call this after that run. */
+void sim_keep_print_stacks(struct sim_keep *keep, FILE *out);
 
 /* --nearby and --known */
 struct sim_saved {

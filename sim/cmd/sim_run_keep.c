@@ -1,4 +1,4 @@
-/* sim_run_keep.c - the options --keep and --core of `sim run`. */
+/* sim_run_keep.c - the options --keep, --core and --stacks of `sim run`. */
 #include "sim/cmd/sim_run.h"
 
 #include "command/command.h"
@@ -58,6 +58,10 @@ static bool may_use(const char *folder)
 
 bool sim_keep_ready(const struct sim_keep *keep)
 {
+    if (keep->stacks && !cli_traits().has_commands) {
+        cli_error("--stacks", "this option requires --program or --programs");
+        return false;
+    }
     if (keep->cores && (keep->folder == NULL || !cli_traits().has_commands)) {
         cli_error("--core", "this option requires a --program, and --keep DIR for the core files");
         return false;
@@ -69,7 +73,7 @@ static void begin(void *context, struct run *run)
 {
     const struct sim_keep *keep = context;
 
-    if (seal_check(keep->folder) == SEAL_INTACT) {
+    if (keep->folder != NULL && seal_check(keep->folder) == SEAL_INTACT) {
         folder_clear(keep->folder);
     }
     if (keep->cores) {
@@ -84,9 +88,8 @@ static void look(void *context, struct run *run)
     cli_host.programs->cores_write();
 }
 
-static void end(void *context, struct run *run)
+static void write_folder(struct sim_keep *keep, struct run *run)
 {
-    struct sim_keep *keep = context;
     int cores = keep->cores ? cli_host.programs->cores_end() : 1;
     /* A file that has appeared during the run belongs to the user. */
     const bool is_own = count_entries(keep->folder) == (keep->cores ? cores : 0);
@@ -108,12 +111,36 @@ static void end(void *context, struct run *run)
     keep->failed = why.len > 0 || cores < 0;
 }
 
+static void end(void *context, struct run *run)
+{
+    struct sim_keep *keep = context;
+
+    if (keep->folder != NULL) {
+        write_folder(keep, run);
+    }
+    if (keep->stacks) {
+        cli_host.programs->put_stacks(run, &keep->stack_lines);
+    }
+}
+
 const struct run_keeper *sim_keep_follow(struct sim_keep *keep)
 {
+    mem_heap_init(&keep->heap, UINT64_MAX);
+    bytes_init(&keep->stack_lines, &keep->heap.mem);
     keep->keeper = (struct run_keeper){.context = keep,
                                        .look_us = keep->cores ? keep->core_us : UINT64_MAX,
                                        .look = keep->cores ? look : NULL,
                                        .begin = begin,
                                        .end = end};
-    return keep->folder == NULL ? NULL : &keep->keeper;
+    return keep->folder == NULL && !keep->stacks ? NULL : &keep->keeper;
+}
+
+void sim_keep_print_stacks(struct sim_keep *keep, FILE *out)
+{
+    if (keep->stack_lines.len > 0) {
+        fwrite(keep->stack_lines.at, 1, keep->stack_lines.len, out);
+    } else if (keep->stacks) {
+        fputs("  stacks: no program was running at the end\n", out);
+    }
+    bytes_drop(&keep->stack_lines);
 }

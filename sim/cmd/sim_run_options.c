@@ -36,6 +36,7 @@ enum run_option {
     RUN_LIVE,
     RUN_KEEP,
     RUN_CORE,
+    RUN_STACKS,
     RUN_AGAINST,
     RUN_TOLERANCE,
     RUN_JUNIT
@@ -84,6 +85,8 @@ static const struct cli_option run_options[] = {
     [RUN_CORE] = {"core", 0, "WHEN",
                   "with --keep: write the programs as core files for gdb, at a simulated time\n"
                   "such as 1500ms, or at the `failure`, and whenever one crashes"},
+    [RUN_STACKS] = {"stacks", 0, NULL,
+                    "print where the threads of each program are at the end of the run"},
     [RUN_AGAINST] = {"against", 0, "SERVERS",
                      "also run with these servers, such as apache or apache:DIR, and report each\n"
                      "request or event that failed or came later without them"},
@@ -171,6 +174,9 @@ static int option_set(struct sim_run *settings, int option, const char *value)
         return CLI_OK;
     case RUN_CORE:
         return sim_keep_parse_core(value, &settings->keep) ? CLI_OK : CLI_USAGE;
+    case RUN_STACKS:
+        settings->keep.stacks = true;
+        return CLI_OK;
     case RUN_AGAINST:
         settings->against = value;
         return CLI_OK;
@@ -237,6 +243,9 @@ static const char *servers_problem(const struct sim_run *settings)
                                           settings->files.count > 1 || settings->seeds_given)) {
         return "--keep keeps a single simulated run; specify one FILE, and no --seeds, --live or "
                "--against";
+    }
+    if (settings->keep.stacks && (settings->against != NULL || settings->seeds_given)) {
+        return "--stacks shows a single run; specify --seed, and no --seeds or --against";
     }
     if (settings->against == NULL) {
         return settings->tolerance_us != 0 ? "--tolerance requires --against" : NULL;
@@ -438,6 +447,6 @@ const struct cli_command cli_sim_run = {
     .page = "docs/reference/scenario-language.md",
     .shared = &cli_scenario_options,
     .zookeeper_only = 1ull << RUN_NEARBY | 1ull << RUN_LIVE | 1ull << RUN_CORE |
-                      1ull << RUN_AGAINST | 1ull << RUN_TOLERANCE,
+                      1ull << RUN_STACKS | 1ull << RUN_AGAINST | 1ull << RUN_TOLERANCE,
     .run = sim_run_main,
 };

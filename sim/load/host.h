@@ -48,6 +48,8 @@ struct cli_programs {
     void (*cores_begin)(struct run *run, const char *folder);
     void (*cores_write)(void);
     int (*cores_end)(void);
+    /* For `sim run --stacks`. The programs cannot continue afterwards. */
+    void (*put_stacks)(struct run *run, struct bytes *out);
     /* For `sim run --against`. `compare` returns an exit code. */
     bool (*take_rival)(const char *servers);
     int (*compare)(const struct scenario *scenario, uint64_t seed, uint64_t tolerance_us,

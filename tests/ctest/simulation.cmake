@@ -136,6 +136,8 @@ programs_test(exits simulation 15 exits.py intended announced early disk_faults 
               error_lines variables in_c in_python sanitizers)
 programs_test(exits.languages programs 90 exits.py in_go in_rust in_java go_races)
 programs_test(hangs simulation 15 hangs.py)
+programs_test(inside simulation 8 inside.py in_c in_python client_cores listening_client cpp_frames contents)
+programs_test(inside.languages programs 30 inside.py in_go in_java rust_frames)
 programs_test(verdicts simulation 30 designs.py)
 programs_test(dense simulation 30 dense.py)
 programs_test(aimed simulation 15 aimed.py)

@@ -479,5 +479,6 @@ const struct cli_programs unmodified_programs = {.given = &programs,
                                                  .cores_begin = unmodified_cores_begin,
                                                  .cores_write = unmodified_cores_write,
                                                  .cores_end = unmodified_cores_end,
+                                                 .put_stacks = unmodified_put_stacks,
                                                  .take_rival = unmodified_take_rival,
                                                  .compare = unmodified_compare};
