@@ -256,6 +256,20 @@ bool confirm_is_possible(const struct scenario *scenario)
            (saved_violation(scenario).len > 0 && find_reported(scenario, path));
 }
 
+/* A planted bug is fixed by removing its option, such as bug=late, from the file. */
+static bool has_other_planted_bugs(const struct scenario *reported, const struct scenario *scenario)
+{
+    const struct guest *guest = scenario->guest;
+
+    for (uint32_t i = 0; reported->guest == guest && i < guest->option_count; i++) {
+        if ((guest->options[i].flags & GUEST_PLANTED) != 0 &&
+            !span_equal(reported->cluster_args[i].text, scenario->cluster_args[i].text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct scenario *load_reported(const struct confirm_ask *ask, struct confirmation *result)
 {
     struct scenario *reported;
@@ -273,6 +287,11 @@ static struct scenario *load_reported(const struct confirm_ask *ask, struct conf
     if (reported == NULL || !cli_can_be_built(reported)) {
         result->verdict = CONFIRM_INCOMPLETE;
         result->exit_code = CLI_USAGE;
+    } else if (has_other_planted_bugs(reported, ask->scenario)) {
+        cli_error(result->reported, "note: this world is not tested, because its `cluster` line "
+                                    "plants other bugs than that of the shrunk file");
+        scenario_drop(reported);
+        return NULL;
     }
     return reported;
 }

@@ -38,6 +38,12 @@ expect 0 'l2: take the lock as soon as it is free (called w1)' explain "$with" "
 expect 0 '40 worlds, 0 findings' fuzz "$with" --seeds 1..40
 expect 1 'violates one-holder' fuzz "$with" --with bug=forgets --findings 1 --save found --jobs 1
 expect 1 'VIOLATED' run "$with" found/one-holder-*.scn
+mkdir edited
+cp found/one-holder-*.reported edited/a.reported
+grep -E '^(#|cluster)' found/one-holder-*.scn >edited/a.scn
+expect 1 'STILL FAILS in the reported world' run "$with" edited
+sed 's/ bug=forgets//' found/one-holder-*.scn >edited/a.scn
+expect 0 'plants other bugs' run "$with" edited
 cat >forgets.scn <<'END'
 cluster   lease bug=forgets
 every 400ms l2 take
