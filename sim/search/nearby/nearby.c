@@ -22,6 +22,7 @@
  * their order. Each segment of time has a speed of its own, and the speeds repeat. */
 struct warp {
     uint64_t shift_us, segment_us;
+    bool stretches;
     uint64_t percents[SEGMENTS];
 };
 
@@ -30,7 +31,7 @@ struct writer {
     struct rand rand;
     struct warp warp;
     uint64_t seed;
-    bool varies_workload, varies_counts;
+    bool varies_workload;
     bool has_timed_line;
     uint64_t now_us;  /* in the file, at the current line, if no line had to wait */
     uint64_t late_us; /* the most by which an action has been postponed */
@@ -58,6 +59,12 @@ static void set_number(struct writer *writer, struct scn_token *token, uint64_t 
 
 /* ---- the timing ---- */
 
+/* A world may become a saved file, which people read. */
+static uint64_t whole_ms(uint64_t time_us)
+{
+    return (time_us + 999) / 1000 * 1000;
+}
+
 static uint64_t warped_us(const struct warp *warp, uint64_t time_us)
 {
     const uint64_t whole = time_us / warp->segment_us;
@@ -67,7 +74,7 @@ static uint64_t warped_us(const struct warp *warp, uint64_t time_us)
         sum_us +=
             (whole + SEGMENTS - 1 - i) / SEGMENTS * (warp->segment_us * warp->percents[i] / 100);
     }
-    return warp->shift_us + sum_us;
+    return warp->shift_us + (warp->stretches ? whole_ms(sum_us) : time_us);
 }
 
 static int64_t move(struct writer *writer, uint64_t time_us)
@@ -158,7 +165,8 @@ static void vary_option(struct writer *writer, struct scn_token *token)
     } else if (span_is(token->key, "bytes")) {
         set_number(writer, token, at_most(old * draw_percent(writer) / 100, BYTES_MAX, old), "");
     } else if (span_is(token->key, "every") && token->is_time) {
-        token->time_us = token->time_us * (int64_t)(25 + rand_below(rand, 126)) / 100 + 1;
+        token->time_us =
+            (int64_t)whole_ms((uint64_t)token->time_us * (25 + rand_below(rand, 126)) / 100 + 1);
     }
 }
 
@@ -217,10 +225,10 @@ static void vary_line(struct writer *writer, struct scn_line *line)
     if (line->kind == SCN_FUZZ) {
         set_seed(writer, line, tokens);
     } else if (line->kind == SCN_RUN || line->ending) {
-        tokens[line->ending ? 3 : 1].time_us += (int64_t)writer->late_us;
+        tokens[line->ending ? 3 : 1].time_us += (int64_t)whole_ms(writer->late_us);
     } else if (line->kind == SCN_AT) {
         vary_start(writer, line, &tokens[1]);
-    } else if (line->kind == SCN_ON && line->pattern->nth > 1 && writer->varies_counts) {
+    } else if (line->kind == SCN_ON && line->pattern->nth > 1 && writer->warp.stretches) {
         vary_count(writer, line, tokens);
     } else if (line->kind == SCN_SETUP && strcmp(line->setup->name, "workload") == 0) {
         vary_workload(writer, tokens, line->token_count);
@@ -252,11 +260,12 @@ static void choose_changes(struct writer *writer, const struct nearby_rules *rul
 
     writer->seed = 1 + rand_below(rand, SEEDS);
     writer->varies_workload = rand_below(rand, 3) != 0 && !gently && !rules->own_workload;
-    writer->varies_counts = moves && !gently;
-    writer->warp.shift_us = moves ? rand_below(rand, gently ? SMALL_SHIFT_US : shift_us) : 0;
+    writer->warp.stretches = moves && !gently;
+    writer->warp.shift_us =
+        moves ? whole_ms(rand_below(rand, gently ? SMALL_SHIFT_US : shift_us)) : 0;
     writer->warp.segment_us = (uint64_t)SEGMENT_US << 2 * rand_below(rand, 4);
     for (uint32_t i = 0; i < SEGMENTS; i++) {
-        writer->warp.percents[i] = moves && !gently ? draw_percent(writer) : 100;
+        writer->warp.percents[i] = writer->warp.stretches ? draw_percent(writer) : 100;
     }
 }
 
