@@ -435,6 +435,17 @@ static const char *why_files_are_wrong(const struct campaign_settings *settings)
                  "`sim run FILE --seeds A..B` for that";
 }
 
+static void refuse_files(const struct cli_command *command,
+                         const struct campaign_settings *settings)
+{
+    for (uint32_t i = 0; i < settings->file_count; i++) {
+        if (cli_refuse_programs_file(settings->files[i])) {
+            return;
+        }
+    }
+    cli_error(command->name, why_files_are_wrong(settings));
+}
+
 static int settings_parse(const struct cli_command *command, int argc, char **argv,
                           struct campaign_settings *settings, struct deferred *deferred)
 {
@@ -471,7 +482,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         return CLI_USAGE;
     }
     if (settings->merge != (settings->file_count > 0)) {
-        cli_error(command->name, why_files_are_wrong(settings));
+        refuse_files(command, settings);
         return CLI_USAGE;
     }
     if (settings->view && settings->save == NULL) {

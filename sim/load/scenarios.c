@@ -42,6 +42,17 @@ static bool is_foreign(const struct scenario *scenario)
     return true;
 }
 
+bool cli_refuse_programs_file(const char *path)
+{
+    const bool refused = span_has_suffix(span_text(path), ".programs");
+
+    if (refused) {
+        cli_error(path, "this file has the commands of programs, and is no scenario; put "
+                        "--programs before it, and also name a scenario, such as search.scn");
+    }
+    return refused;
+}
+
 static void print_problems(const struct scenario *scenario, bool warnings)
 {
     struct mem_heap heap;
@@ -169,7 +180,7 @@ struct scenario *cli_scenario(const char *typed, bool warnings)
     if (scenario->file == NULL) {
         scenario->file = typed;
     }
-    if (err == ERR_OK || !is_foreign(scenario)) {
+    if (err == ERR_OK || (!cli_refuse_programs_file(path) && !is_foreign(scenario))) {
         print_problems(scenario, warnings);
     }
     if (err == ERR_OK && is_empty(scenario)) {

@@ -18,5 +18,7 @@ bool cli_can_be_built(const struct scenario *scenario);
 /* Parse all files in the order of `paths`; NULL on failure. Free with cli_scenarios_drop. */
 struct scenario **cli_scenarios(char **paths, uint32_t count);
 void cli_scenarios_drop(struct scenario **scenarios, uint32_t count);
+/* For a file that is of no use as a scenario: print an error if its name explains why. */
+bool cli_refuse_programs_file(const char *path);
 
 #endif

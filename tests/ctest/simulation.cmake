@@ -187,6 +187,7 @@ programs_test(replay programs 60 kernel.py racy_c racy_java racy_go racy_python 
 programs_test(network.random programs 120 network.py random_calls LONG)
 programs_test(network.faults programs 60 network.py faults faults_on_linux LONG)
 programs_test(network.bugs programs 250 network.py bugs LONG)
+programs_test(starter.loop programs 80 starters.py loop)
 programs_test(starter.services programs 200 starters.py servers LONG)
 programs_test(starter.kazoo programs 200 starters.py kazoo LONG)
 programs_test(starter.curator programs 900 starters.py curator LONG)

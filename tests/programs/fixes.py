@@ -60,8 +60,8 @@ def saving():
 
     output, file = search(*store('no-sync'))
     expect('the faults in the report', len(re.findall(r'(?m)^ > .* n1\b', output.split('last output')[0])), 1)
-    expect_text('the reported world', sim('run', file.with_suffix('.reported'), '--nearby', 0, *store('no-sync'), code=1),
-                re.escape(re.search(r'before shrinking, at [\d.]+: (.*)', output)[1]))
+    reported = sim('run', file.with_suffix('.reported'), '--nearby', 0, *store('no-sync'), code=1)
+    expect_text('the reported world', reported, re.escape(re.search(r'before shrinking, at [\d.]+: (.*)', output)[1]))
     file.write_text(re.sub(r'must pass: \d+', 'must pass: 8', file.read_text()))
     fixed = answer(file, *store())
     check(fixed['reported'] and fixed['near_reported'] >= 3 and fixed['worlds'] == 8 and not fixed['notes'], fixed)
@@ -125,7 +125,8 @@ def evidence():
     file = finding(RESTART)
     file.write_bytes(b'\xef\xbb\xbf' + file.read_bytes().replace(b'\n', b'\r\n'))
     strong = answer(file, '--junit', 'report.xml', *shell(FIXED))
-    expect('a right fix', [strong[key] for key in ('verdict', 'worlds', 'expected_failures', 'weak')], ['passed', 6, 5, ''])
+    expect('a right fix', [strong[key] for key in ('verdict', 'worlds', 'expected_failures', 'weak')],
+           ['passed', 6, 5, ''])
     expect_text('JUnit', XML.parse('report.xml').find('.//system-out').text, '6 nearby worlds.* 5 would')
     rare = answer(finding(RESTART, rate='1 of 24', worlds=1), *shell(FIXED))
     expect_text('a rare finding', rare['weak'], '1 of 24')
@@ -205,5 +206,15 @@ def unusual_faults():
     check('lie-fsync' not in shrink(lines, *store('no-sync')), 'a needless fault has stayed')
 
 
+def budget():
+    """The checker makes the first world outlast the budget."""
+    Path('base.scn').write_text('cluster programs nodes=1\nwarmup 0s\n')
+    words = ('fuzz', 'base.scn', '--profile', 'crash', '--omit', 'episode', '--jobs', 1, '--budget', '1s', '--json',
+             '--seeds', '77..', '--program', 'node=sleep 999', '--check', 'sh -c "sleep 1; echo bad; exit 1"')
+    summary = objects(sim(*words, code=1))[-1]
+    expect('the finding', [(it['seed'], it['needs']) for it in summary['findings']], [(77, '?')])
+    check('timed_out' not in summary, 'a range without an end is incomplete')
+
+
 main([saving, wrong_fixes, own_workload, reported_world, evidence, obligations, old_release, robust_file, same_title,
-      unusual_faults])
+      unusual_faults, budget])

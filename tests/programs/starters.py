@@ -97,13 +97,16 @@ def servers():
     home = install('servers')
     for service in 'kv', 'set', 'g-set', 'counter', 'log', 'lock', 'txn':
         name = 'my' + service.replace('-', '')
-        shell(f'terrarium sim new {name} --service {service} && make -C {name} smoke')
+        output, _ = shell(f'terrarium sim new {name} --service {service} && make -C {name} smoke')
+        check('no effect' not in output and 'warning' not in output, output)
         expect_text('the scenario', Path(name, 'search.scn').read_text(), f'service={service}')
         if service == 'kv' or LONG:
             search = f'cd {name} && terrarium sim fuzz search.scn --programs {name}.programs --strict --plain --jobs 1'
             output, _ = shell(f'{search} --findings 1 --seeds 1..20', code=1)
             expect_text(service, output, '(?s)violates (linearizable|eventual|isolated).*values.json')
             shell(f'sed -i "/^node/s/$/ --fixed/" {name}/{name}.programs && {search} --seeds 1..{8 if LONG else 1}')
+    for words in 'run mykv.programs', 'fuzz mykv.programs', 'fuzz search.scn mykv.programs':
+        expect_text(words, shell(f'cd mykv && terrarium sim {words}', code=2)[0], 'put --programs before it')
     output, _ = shell('sed -i s/store.execute/stor.execute/ mykv/client.py && make -C mykv smoke', code=2)
     expect_text('a mistake in the client', output, 'NameError')
     for words, text in (('a --service sets', 'nearest: "set"'), ('a --service kv --lang go', 'cannot be combined'),
@@ -112,4 +115,20 @@ def servers():
     os.chdir(home)
 
 
-main([redirection, kazoo, curator, servers])
+def loop():
+    """The steps of the README, with a python3 that works only outside the simulator."""
+    home = install('loop')
+    shell('terrarium sim new db --service kv')
+    Path('shims').mkdir()
+    Path('shims/python3').write_text(f'#!/bin/sh\n: >{Path.cwd()}/asked && exec /usr/bin/python3 "$@"\n')
+    Path('shims/python3').chmod(0o755)
+    make = f'PATH={Path.cwd()}/shims:$PATH make -C db'
+    output, _ = shell(f'{make} test', code=2)
+    expect_text('one fault', output, r'faults before it.*\n.*power loss of n1.*\n.*values.json.*\n  last output')
+    expect_text('the bug', shell(f'{make} replay', code=2)[0], 'STILL FAILS')
+    output, _ = shell(f'sed -i "/^node/s/$/ --fixed/" db/db.programs && {make} replay')
+    check('would have failed' in output and 'weak' not in output and 'another failure' not in output, output)
+    os.chdir(home)
+
+
+main([redirection, kazoo, curator, servers, loop])
