@@ -17,14 +17,14 @@ void sim_put_record_content(const struct sim *sim, const struct sim_event *event
     const bool of_program = sender < sim->process_count && sim_is_program(sim, sender);
     const bool unnamed = strcmp(event->record->name, "?") == 0;
     /* The codec for all other ports only counts bytes, and Maelstrom's only finds the type. */
-    const bool opaque = event->port == 0 ? of_program && event->record->field_count == 0
+    const bool opaque = event->port == 0 ? event->record->field_count == 0
                                          : sim_codec_find(sim, event->port) == NULL;
     struct span bytes = event->bytes;
 
-    if (of_program && unnamed && event->port == 0 && bytes.len >= SIM_UDP_HEADER_BYTES) {
+    if (unnamed && event->port == 0 && bytes.len >= SIM_UDP_HEADER_BYTES) {
         bytes = span_make(bytes.at + SIM_UDP_HEADER_BYTES, bytes.len - SIM_UDP_HEADER_BYTES);
     }
-    if ((unnamed || opaque) && bytes.len > 0) {
+    if (of_program && opaque && bytes.len > 0) {
         sim_put_content(text, bytes);
     }
 }

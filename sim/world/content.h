@@ -1,4 +1,4 @@
-/* content.h - the first bytes of the messages that no codec decodes, for traces and pages. */
+/* content.h - the first bytes of what programs send, for traces and pages. */
 #ifndef SIM_WORLD_CONTENT_H
 #define SIM_WORLD_CONTENT_H
 
