@@ -2,6 +2,7 @@
 """Tests `cluster programs` and `cluster maelstrom`. usage: clusters.py PROGRAM [CHECK...]"""
 import re
 import resource
+import shlex
 import shutil
 from pathlib import Path
 
@@ -12,6 +13,30 @@ NODE = f'{PYTHON} -IS {HERE}/clients/node.py'
 SERVICE = f'{PYTHON} -IS {HERE}/clients/service.py'
 BROADCAST = f'{PYTHON} -IS {ROOT}/examples/maelstrom/broadcast.py'
 VERIFY = 'at 3s verify\nwithin 20s expect verified\nat +0s end\n'
+# Linux writes the files of the first start back after 30 s, so only the write is lost.
+LOST_WRITE = '''cluster programs nodes=3 service=kv
+client c1
+at 40s c1 put k1 1 as w1
+when w1 is acknowledged
+    crash all power disk=lose-unsynced for 1s
+at +8s c1 get k1 as r1
+when r1 is over
+at +0s end
+run 2m
+'''
+# A new leader of hashicorp/raft applies its log only after its first commit.
+EARLY_READ = '''cluster programs nodes=3 service=kv
+client c1
+client c2
+at 0s c1 put k1 1 as w1
+when w1 is acknowledged
+    crash all for 1s
+on any as New prints "entering leader state"
+    cut New <-> rest
+    c2 get k1 via=New as r1
+when r1 is over
+at +0s end
+'''
 
 
 def run(text, node, *words, code=0):
@@ -152,13 +177,22 @@ def start_script():
         './start {data} {id} {peers:server.{id}={name}:2888:3888}', '--program', f'client={PYTHON} app.py {{peers}}')
 
 
-def example(name, check_more, program=None):
+def weakened(make, target, scenario):
+    """Runs the scenario with the programs that the target would use for its search."""
+    words = shlex.split(re.search(r'sim fuzz .*? (--program .*) \|\|', execute(*make, '-n', target))[1])
+    Path('weakened.scn').write_text(scenario)
+    return sim('run', Path('weakened.scn').resolve(), *words, cwd=make[make.index('-C') + 1], code=1)
+
+
+def example(name, stale_read, check_more, program=None):
     shutil.copytree(f'{ROOT}/examples/{name}', name, ignore=shutil.ignore_patterns('found', 'raftkv'))
     if program:
         shutil.copy(program, name)
     make = ('make', '-s', '-C', name, f'TERRARIUM={PROGRAM}', f'GO={ROOT}/tools/recent_go', 'ETCD=./etcd')
     print(execute(*make, 'test', 'WORLDS=100' if LONG else 'WORLDS=2'))
     check_more(make)
+    for bug, scenario in ('stale-reads', stale_read), ('lost-writes', LOST_WRITE):
+        expect_text(bug, weakened(make, bug, scenario), 'VIOLATED linearizable')
     for bug in ('stale-reads', 'lost-writes') if LONG else ():
         before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
         output = execute(*make, bug)
@@ -170,13 +204,15 @@ def example(name, check_more, program=None):
 
 
 def etcd():
-    example('etcd', lambda make: execute(*make, 'actions', 'WORLDS=8' if LONG else 'WORLDS=1'),
+    example('etcd', Path(ROOT, 'examples/etcd/stale.scn').read_text(),
+            lambda make: execute(*make, 'actions', 'WORLDS=8' if LONG else 'WORLDS=1'),
             unpack('etcd-server') / 'usr/bin/etcd')
 
 
 def hashicorp_raft():
-    example('hashicorp-raft', lambda make: expect_text('the assertion', execute(*make, 'assertions'),
-                                                       'assertion failed: the committed entry'))
+    example('hashicorp-raft', EARLY_READ,
+            lambda make: expect_text('the assertion', execute(*make, 'assertions'),
+                                     'assertion failed: the committed entry'))
 
 
 main([workloads, mistakes, topologies, broadcast, kinds, failed_restart, placeholders, start_script, etcd,

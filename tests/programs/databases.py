@@ -37,6 +37,22 @@ def call_lmdb(request):
 
 
 '''
+# The primary acknowledges a write that no replica can receive, and is then replaced.
+FAILOVER = '''at +1s cut nodes <-> nodes
+    c1 add 2 as w2
+on nodes as Old sends DATA to c1
+when w2 is acknowledged
+    crash Old power
+    break nodes <-> nodes
+    heal
+at +12s start Old
+'''
+# Linux has written the earlier files back after 30 s, so only the second write is lost.
+POWER_LOSS = '''at +35s c1 add 2 as w2
+when w2 is acknowledged
+    crash all power disk=lose-unsynced for 1s
+'''
+IGNORED_FSYNC = 'at +1s lie-fsync nodes\n' + POWER_LOSS.replace('+35s', '+0s') + '    repair nodes\n'
 
 
 def sizes():
@@ -64,17 +80,32 @@ def survives_crash(cluster, *programs, how='power'):
     print(sim('run', 'power.scn', *programs).splitlines()[-1])
 
 
-def example(name, worlds, loss='still lacks', crash='power', known=None):
+def loses_write(cluster, programs, faults):
+    """A checker that sees nothing of this system would pass every world."""
+    Path('loss.scn').write_text(f'{cluster}\nclient c1\nwhen formed\nat +1s c1 add 1 as w1\nwhen w1 is acknowledged\n'
+                                f'{faults}at +5s verify\nwithin 90s expect verified\nat +0s end\nrun 4m\n')
+    fingerprints = set()
+    for _ in range(2):
+        output = sim('run', 'loss.scn', *programs, code=1)
+        expect_text('the lost write', output, r'VIOLATED (eventual|linearizable) .*lacks 2\b')
+        fingerprints.add(re.search(r'fingerprint (\w+)', output)[1])
+    check(len(fingerprints) == 1, f'the two runs differ: {fingerprints}')
+    print(output.splitlines()[-1])
+
+
+def example(name, worlds, faults, loss='still lacks', crash='power', known=None):
     """Runs the command in the first line of the scenario, with and without its optional part.
 
-    The short form runs only a tenth of the worlds of the safe set-up. The search for the loss continues past
-    findings with the title `known`.
+    The short form loses a write to `faults` instead of searching for a loss, and runs a tenth of the safe worlds.
+    The search continues past findings with the title `known`.
     """
     os.chdir(name)
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
     safe, unsafe = (shlex.split(re.sub(r'\[(.*)\]', part, header)) for part in ('', r'\1'))
     if LONG:
         survives_crash(cluster, '--programs', f'{name}.programs', how=crash)
+    else:
+        loses_write(cluster, unsafe[unsafe.index('--programs'):], faults)
     if LONG and unsafe != safe:
         if known:
             Path('known.txt').write_text(f'{known}\n')
@@ -93,7 +124,7 @@ def redis():
     folder = copy('redis')
     (folder / 'redis-server').symlink_to('/usr/bin/redis-check-rdb')  # as in the package that would start a server
     os.environ['PATH'] += f':{folder}'
-    example('redis', 30)
+    example('redis', 30, FAILOVER)
 
 
 def nats():
@@ -102,12 +133,12 @@ def nats():
             env={**os.environ, 'GOBIN': str(folder)})
     execute(PYTHON, '-m', 'venv', 'venv')
     execute('venv/bin/pip', 'install', '--quiet', '--target', folder / 'lib', 'nats-py==2.17.0')
-    example('nats', 30, known='verified')  # a power loss can also leave the unsafe stream without a leader
+    example('nats', 30, POWER_LOSS, known='verified')  # the unsafe stream can also stay without a leader
 
 
 def sqlite():
     copy('sqlite')
-    example('sqlite', 30, loss='lacks .* had completed before|acknowledged writes are lost')
+    example('sqlite', 30, POWER_LOSS, loss='lacks .* had completed before|acknowledged writes are lost')
 
 
 def lmdb():
@@ -128,17 +159,17 @@ def fetch_jars(product, folder):
 def bookkeeper():
     fetch_jars('bookkeeper', copy('bookkeeper') / 'lib')
     execute('javac', '-Xlint:all,-path,-try,-classfile', '-Werror', '-cp', 'lib/*', 'Client.java', cwd='bookkeeper')
-    example('bookkeeper', 10)
+    example('bookkeeper', 10, IGNORED_FSYNC)
 
 
 def clickhouse():
     copy('clickhouse')
-    example('clickhouse', 10, crash='kill')
+    example('clickhouse', 10, POWER_LOSS, crash='kill')
 
 
 def kafka():
     fetch_jars('kafka', copy('kafka') / 'libs')
-    example('kafka', 10)
+    example('kafka', 10, FAILOVER)
 
 
 def kraft():
@@ -153,7 +184,7 @@ def kraft():
 def patroni():
     copy('patroni')
     os.chmod('.', 0o755)  # for the user postgres
-    example('patroni', 10)
+    example('patroni', 10, FAILOVER)
 
 
 main([sizes, redis, nats, sqlite, lmdb, kafka, kraft, patroni, bookkeeper, clickhouse])

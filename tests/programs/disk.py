@@ -383,7 +383,7 @@ def fuzz(kind, form, seeds, code):
 def finds_bug(kind):
     output = fuzz(kind, 'buggy', '1..100', 1)
     expect_text('the buggy form', output, 'violates linearizable')
-    print(output, fuzz(kind, 'correct', '1..200', 0))
+    print(output, fuzz(kind, 'correct', '1..200' if LONG else '1..20', 0))
 
 
 def retried_fsync():

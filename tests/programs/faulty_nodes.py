@@ -5,7 +5,7 @@ import resource
 import shutil
 from pathlib import Path
 
-from harness import HERE, PROGRAM, PYTHON, execute, main, sim
+from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, sim
 from support.checks import ROOT, check, expect, expect_text
 
 VOTER = ('--program', f'node={PYTHON} -IS {HERE}/clients/voter.py {{id}} {{peers}} {{data}}')
@@ -121,10 +121,14 @@ def prepare(nodes, bug=None):
 
 def cometbft():
     fuzz = prepare(4)
+    use_seeded_keys()
     Path('count.sh').write_text('! grep -qi "conflicting votes" "$1/honest.log" || echo >>conflicts\n')
-    output = sim(*fuzz, '--profile', 'byzantine', '--strict', '--seeds', '1..60', '--plain', '--check', 'sh count.sh')
+    worlds = 60 if LONG else 4
+    output = sim(*fuzz, '--profile', 'byzantine', '--strict', '--seeds', f'1..{worlds}', '--plain', '--check',
+                 'sh count.sh')
     print(output)
-    check(int(re.search(r'heights,\sin\s(\d+)', output)[1]) >= 30, 'fewer than half of the worlds have a lone decision')
+    check(int(re.search(r'heights,\sin\s(\d+)', output)[1]) >= worlds // 2,
+          'fewer than half of the worlds have a lone decision')
     print(f'honest validators logged conflicting votes in {len(Path("conflicts").read_text())} worlds')
 
 
@@ -132,6 +136,7 @@ def use_seeded_keys():
     """The keys decide the order of the proposers, and so the finding. In the simulator, they depend on the seed."""
     Path('keys.scn').write_text('cluster programs nodes=1\nrun 1s\n')
     Path('keys.sh').write_text('ln -s "$PWD/cometbft" "$PWD/Makefile" "$1" && make -C "$1" found/keys && sleep 2\n')
+    shutil.rmtree('kept', ignore_errors=True)
     sim('run', 'keys.scn', '--seed', 1, '--program', 'node=sh keys.sh {data}', '--keep', 'kept')
     shutil.rmtree('found/keys')
     shutil.copytree('kept/files/n1/found/keys', 'found/keys')

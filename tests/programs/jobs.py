@@ -6,7 +6,7 @@ usage: jobs.py PROGRAM [CHECK...]
 import re
 import shutil
 
-from harness import PYTHON, main, sim
+from harness import LONG, PYTHON, main, sim
 from support.checks import ROOT, expect_text
 
 APP = f'app={PYTHON} jobs.py {{hosts}} {{name}} {{data}}'
@@ -20,7 +20,7 @@ def prepare():
 def find(options, findings):
     prepare()
     for bug, finding in zip(('duplicate', 'lose'), findings):
-        for first in 1, 1001, 2001:
+        for first in (1, 1001, 2001) if LONG else (1,):
             output = sim('fuzz', *options, '--seeds', f'{first}..{first + 19}', '--findings', '1', '--plain',
                          '--program', f'{APP} --bug {bug}', code=1)
             expect_text(f'{bug} from seed {first}', output, finding)
@@ -37,7 +37,8 @@ def checker():
 
 def correct():
     prepare()
-    output = sim('fuzz', 'scenarios/jobs.scn', *CHECKER, '--strict', '--seeds', '1..200', '--program', APP)
+    output = sim('fuzz', 'scenarios/jobs.scn', *CHECKER, '--strict', '--seeds', '1..200' if LONG else '1..10',
+                 '--program', APP)
     print(output.splitlines()[-1])
     print(sim('explore', 'scenarios/few_jobs.scn', '--program', APP).splitlines()[-1])
 
