@@ -12,7 +12,7 @@
 
 #define NEAR_REPORTED_LEAST  3u
 #define NEAR_REPORTED_MAX    30u
-#define NEAR_REPORTED_EVENTS 40000u /* about 10 CPU seconds of small servers */
+#define NEAR_REPORTED_EVENTS 20000u /* about 5 CPU seconds of small servers */
 #define START_EVENTS         400u   /* the start of a server costs about so many */
 #define LINES_WATCHED        256u
 #define REMIND_US            30000000u /* without a terminal */

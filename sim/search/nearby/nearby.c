@@ -31,7 +31,7 @@ struct writer {
     struct rand rand;
     struct warp warp;
     uint64_t seed;
-    bool varies_workload;
+    bool varies_operations, varies_workload;
     bool has_timed_line;
     uint64_t now_us;  /* in the file, at the current line, if no line had to wait */
     uint64_t late_us; /* the most by which an action has been postponed */
@@ -186,7 +186,7 @@ static void vary_workload(struct writer *writer, struct scn_token *tokens, uint3
 {
     const uint32_t seed = find_option(tokens, count, "seed");
 
-    if (seed == count) {
+    if (seed == count || !writer->varies_operations) {
         return;
     }
     set_number(writer, &tokens[seed], writer->seed, "");
@@ -252,14 +252,18 @@ static bool has_missed_deadline(const struct scenario *scenario, struct span vio
            violated_is(violated, span_text("progress"));
 }
 
-static void choose_changes(struct writer *writer, const struct nearby_rules *rules, bool gently)
+/* Every fourth world has only another seed, for a fault that must meet one particular operation. */
+static void choose_changes(struct writer *writer, const struct nearby_rules *rules, uint64_t number,
+                           bool gently)
 {
     struct rand *rand = &writer->rand;
-    const bool moves = rand_below(rand, 2) == 0;
+    const bool varies = number % 4 != 1;
+    const bool moves = rand_below(rand, 3) != 0 && varies;
     const uint64_t shift_us = rand_below(rand, 3) == 0 ? LARGE_SHIFT_US : SHIFT_US;
 
     writer->seed = 1 + rand_below(rand, SEEDS);
-    writer->varies_workload = rand_below(rand, 3) != 0 && !gently && !rules->own_workload;
+    writer->varies_operations = varies;
+    writer->varies_workload = rand_below(rand, 6) != 0 && !gently && !rules->own_workload;
     writer->warp.stretches = moves && !gently;
     writer->warp.shift_us =
         moves ? whole_ms(rand_below(rand, gently ? SMALL_SHIFT_US : shift_us)) : 0;
@@ -308,7 +312,7 @@ void nearby_write(const struct scenario *scenario, const struct nearby_rules *ru
 
     bump_init(&writer.bump);
     rand_init(&writer.rand, rand_keyed(own_seed, 0, 0, number));
-    choose_changes(&writer, rules, has_missed_deadline(scenario, rules->violated));
+    choose_changes(&writer, rules, number, has_missed_deadline(scenario, rules->violated));
     copy.lines = mem_get(&writer.bump.mem, (scenario->line_count + 1) * sizeof(*copy.lines));
     for (uint32_t i = 0; copy.lines != NULL && i < copy.line_count; i++) {
         copy.lines[i] = scenario->lines[i];

@@ -3,8 +3,8 @@
 
 /* An incomplete fix may leave a twentieth of the failures, and should still be rejected. */
 #define FAILURES_WANTED     60u
-#define WANTED_LIMIT_US     35000000u  /* of CPU time, to reach FAILURES_WANTED */
-#define ENOUGH_LIMIT_US     180000000u /* the same for NEARBY_FAILURES_ENOUGH */
+#define WANTED_LIMIT_US     25000000u  /* of CPU time, to reach FAILURES_WANTED */
+#define ENOUGH_LIMIT_US     120000000u /* the same for NEARBY_FAILURES_ENOUGH */
 #define WORLDS_LEAST        6u
 #define WORLDS_MAX          500u
 #define WORLDS_WITHOUT_RATE 10u

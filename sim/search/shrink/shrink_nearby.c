@@ -11,6 +11,7 @@
 #define RIVAL_LINES_MAX \
     60u /* a longer text explains nothing, and the reported world is saved anyway */
 #define ROBUST_ONE_IN 4u
+#define RIVALS_MAX    3u       /* longer ones */
 #define RECOUNT_FROM  1000001u /* numbers of worlds that no choice has seen */
 
 struct sample {
@@ -95,13 +96,20 @@ static bool is_robust(const struct sample *sample)
 }
 
 /* The samples are small, so only a clear difference counts. */
+static bool beats(const struct sample *rival, const struct sample *best)
+{
+    return rival->rate.failed > 1 &&
+           rival->rate.failed * best->rate.tried >= 2 * best->rate.failed * rival->rate.tried;
+}
+
+/* One of several rivals may win by luck, so it must do so again in other worlds. */
 static void challenge(struct sample *best, const struct shrink_stage *stage)
 {
-    const struct sample rival = measure(best->shrink, stage, 1, RIVAL_SAMPLE_MAX);
+    struct sample rival = measure(best->shrink, stage, 1, RIVAL_SAMPLE_MAX);
 
-    if (rival.rate.failed > 1 &&
-        rival.rate.failed * best->rate.tried >= 2 * best->rate.failed * rival.rate.tried) {
-        *best = rival;
+    if (beats(&rival, best)) {
+        rival = measure(best->shrink, stage, RECOUNT_FROM, SAMPLE_MAX);
+        *best = beats(&rival, best) ? rival : *best;
     }
 }
 
@@ -123,22 +131,22 @@ static void challenge_with_neighbour(struct sample *best)
 /* Each of these rivals is longer by a quarter than the one before it. */
 static void challenge_with_longer(struct sample *best, const struct shrink_stage *stage)
 {
-    for (uint32_t lines = stage->text.count; stage != NULL && !is_robust(best);
+    uint32_t lines = stage->text.count;
+
+    for (uint32_t rivals = 0; stage != NULL && rivals < RIVALS_MAX && !is_robust(best);
          stage = stage->earlier) {
         if (4 * stage->text.count >= 5 * lines && stage->text.count <= RIVAL_LINES_MAX) {
             lines = stage->text.count;
+            rivals++;
             challenge(best, stage);
         }
     }
 }
 
-/* The winner of a comparison may have been lucky, so the reported rate is from other worlds. */
-static void report_rate(struct shrink *shrink, struct sample sample, bool recount)
+static void report_rate(struct shrink *shrink, struct sample sample)
 {
-    if (recount) {
-        const struct sample again = measure(shrink, shrink->stage, RECOUNT_FROM, SAMPLE_MAX);
-
-        sample = again.rate.tried > 0 || sample.stage != shrink->stage ? again : sample;
+    if (sample.stage != shrink->stage) {
+        sample = measure(shrink, shrink->stage, RECOUNT_FROM, SAMPLE_MAX);
     }
     shrink->report->rate = sample.rate;
     shrink->report->nearby_count =
@@ -167,5 +175,5 @@ void shrink_choose_robust(struct shrink *shrink)
     challenge_with_longer(&best, shortest);
     shrink_restore(shrink, best.failing == 0 ? shortest : best.stage);
     shrink_unusual(shrink);
-    report_rate(shrink, best, shrink->stage != plain);
+    report_rate(shrink, best);
 }
