@@ -179,6 +179,18 @@ static void compare_saved(const struct scenario *scenario, uint64_t seed, uint64
     }
 }
 
+static void print_tested(const struct sim_run *settings, const struct scenario *scenario,
+                         const struct run_report *report)
+{
+    if (!settings->json && !settings->quiet) {
+        print_workload(settings, scenario, report);
+        cli_assertions_print(stdout, report->assertions);
+    }
+    if (!settings->json) {
+        cli_print_checks_off(stdout, scenario->guest, &report->evidence);
+    }
+}
+
 static void advise_stacks(const struct sim_run *settings, const struct scenario *scenario,
                           const struct run_report *report, bool among_seeds)
 {
@@ -248,13 +260,7 @@ static int play_one(const struct sim_run *settings, struct run *run, uint64_t se
         advise_stacks(settings, scenario, &report, sum == NULL);
     }
     sim_keep_print_stacks(&keep, settings->json ? stderr : stdout);
-    if (!settings->json && !settings->quiet) {
-        print_workload(settings, scenario, &report);
-        cli_assertions_print(stdout, report.assertions);
-    }
-    if (!settings->json) {
-        cli_print_checks_off(stdout, scenario->guest, &report.evidence);
-    }
+    print_tested(settings, scenario, &report);
     if (result != CLI_OK && result != CLI_USAGE && sum != NULL &&
         may_compare(settings, scenario, false)) {
         compare_releases(settings, scenario, seed, sum);

@@ -164,7 +164,7 @@ static void skip_types(struct reader *in)
 
     for (uint32_t depth = 1; depth > 0 && !in->failed;) {
         const bool scope = take(in, "St"); /* a name follows */
-        const char letter = scope && take(in, "L") ? '\0' : skip_token(in, open[depth - 1]);
+        const char letter = (char)(scope && take(in, "L") ? 0 : skip_token(in, open[depth - 1]));
 
         if (letter != 0 && letter != 'E') {
             open[depth++] = letter;
