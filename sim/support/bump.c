@@ -5,6 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* AddressSanitizer would take a chunk for one object, and miss each overflow within it. */
+#ifdef TERRARIUM_ASAN
+#include <sanitizer/asan_interface.h>
+#define BUMP_GAP_BYTES 32u
+#else
+#define BUMP_GAP_BYTES                        0u
+#define ASAN_POISON_MEMORY_REGION(at, size)   ((void)0)
+#define ASAN_UNPOISON_MEMORY_REGION(at, size) ((void)0)
+#endif
+
 #define BUMP_CHUNK_BYTES 65536u /* size of the first chunk; each further one doubles */
 /* The size at which doubling stops. jemalloc returns blocks of 8 MiB or more to the kernel as soon
  * as they are freed, so the next run would fault their pages in again. */
@@ -70,7 +80,7 @@ static struct bump_chunk *bump_chunk_get(const struct bump *bump, size_t rounded
 static void *bump_get(struct mem *mem, size_t size)
 {
     struct bump *bump = (struct bump *)(void *)mem;
-    size_t rounded = (size + 15) & ~(size_t)15;
+    size_t rounded = (size + BUMP_GAP_BYTES + 15) & ~(size_t)15;
     void *at;
 
     if (rounded < size) {
@@ -85,13 +95,16 @@ static void *bump_get(struct mem *mem, size_t size)
         if (chunk == NULL) {
             return NULL;
         }
+        ASAN_POISON_MEMORY_REGION(bump_payload(chunk), chunk->size);
         chunk->next = bump->chunks;
         bump->chunks = chunk;
         bump->chunk_used = 0;
     }
     at = bump_payload(bump->chunks) + bump->chunk_used;
     bump->chunk_used += rounded;
+    ASAN_UNPOISON_MEMORY_REGION(at, rounded);
     memset(at, bump->fill, rounded);
+    ASAN_POISON_MEMORY_REGION((uint8_t *)at + size, rounded - size);
     return at;
 }
 
@@ -206,6 +219,7 @@ struct bump_image *bump_save(const struct bump *bump)
     for (struct bump_chunk *chunk = bump->chunks; chunk != NULL; chunk = chunk->next) {
         struct bump_saved saved = {.chunk = chunk, .used = bump_used(bump, chunk)};
 
+        ASAN_UNPOISON_MEMORY_REGION(chunk, saved.used);
         memcpy(image->bytes + image->len, &saved, sizeof(saved));
         memcpy(image->bytes + image->len + sizeof(saved), chunk, saved.used);
         image->len += sizeof(saved) + saved.used;
@@ -240,6 +254,7 @@ void bump_load(struct bump *bump, const struct bump_image *image)
     }
     for (size_t at = 0; at < image->len; at += sizeof(saved) + saved.used) {
         memcpy(&saved, image->bytes + at, sizeof(saved));
+        ASAN_UNPOISON_MEMORY_REGION(saved.chunk, saved.used);
         memcpy(saved.chunk, image->bytes + at + sizeof(saved), saved.used);
     }
     *bump = image->bump;

@@ -36,12 +36,33 @@ START_TEST(test_fresh_blocks_hold_nothing_old)
 }
 END_TEST
 
+#ifdef TERRARIUM_ASAN
+#include <sanitizer/asan_interface.h>
+
+START_TEST(test_sanitizer_sees_the_end_of_a_block)
+{
+    struct bump bump;
+    uint8_t *at;
+
+    bump_init(&bump);
+    at = mem_get(&bump.mem, 64);
+    ck_assert(mem_get(&bump.mem, 64) != NULL);
+    ck_assert(!__asan_address_is_poisoned(at + 63));
+    ck_assert(__asan_address_is_poisoned(at + 64) && __asan_address_is_poisoned(at + 20000));
+    bump_drop(&bump);
+}
+END_TEST
+#endif
+
 Suite *suite_bump(void)
 {
     Suite *suite = suite_create("bump");
     TCase *tcase = tcase_create("blocks");
 
     tcase_add_test(tcase, test_fresh_blocks_hold_nothing_old);
+#ifdef TERRARIUM_ASAN
+    tcase_add_test(tcase, test_sanitizer_sees_the_end_of_a_block);
+#endif
     suite_add_tcase(suite, tcase);
     return suite;
 }
