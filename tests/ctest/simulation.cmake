@@ -101,6 +101,10 @@ terrarium_test(guests.pbft libraries 30 COMMAND tests/wide/pbft.sh build/terrari
 terrarium_test(mutants.explore libraries 30 COMMAND tests/wide/explore.sh build/terrarium)
 
 # --- unmodified programs ---
+# A release repeats these with the simulator under ASan and UBSan, where they take about twice as long.
+set(sanitized_programs kernel disk network processes machine exits hangs inside findings groups causes outputs features twins actions
+    systems maelstrom)
+set(sanitized ${quick} tests/programs/no_reports.sh ${python} -B)
 function(programs_test name group seconds file)
   cmake_parse_arguments(PARSE_ARGV 4 arg "LONG" "" "NEEDS")
   if(arg_LONG)
@@ -108,7 +112,17 @@ function(programs_test name group seconds file)
   endif()
   terrarium_test(programs.${name} ${group} ${seconds} NEEDS ${arg_NEEDS}
                  COMMAND ${prefix} ${python} -B tests/programs/${file} build/terrarium ${arg_UNPARSED_ARGUMENTS})
+  if(name IN_LIST sanitized_programs)
+    math(EXPR seconds "2 * ${seconds}")
+    terrarium_test(sanitize.programs.${name} memory ${seconds} ${sanitized}
+                   tests/programs/${file} build-sanitize-quick/terrarium ${arg_UNPARSED_ARGUMENTS})
+  endif()
 endfunction()
+terrarium_test(sanitize.programs.output_options sanitizers 10 ${sanitized}
+               tests/programs/output_options.py build-sanitize-quick/terrarium listed together)
+terrarium_test(sanitize.programs.calls sanitizers 8 ${sanitized}
+               tests/programs/kernel.py build-sanitize-quick/terrarium system_calls process_calls packet_calls disk_faults)
+programs_test(output_options programs 25 output_options.py alone)
 programs_test(kernel simulation 10 kernel.py system_calls racy_c racy_java racy_python containment no_survivors errors disk_faults
               clock_faults reboots)
 programs_test(disk simulation 10 disk.py sequences random_losses power_losses order_of_losses failed_fsyncs full_disk status
