@@ -12,7 +12,8 @@ static void find_sender(const struct guest_run *run, const struct service_task *
 {
     uint64_t last_us = 0;
 
-    for (uint32_t p = 0; p < service_run(run)->first_client; p++) {
+    /* A ZooKeeper ensemble comes before the nodes, and gives a client only metadata. */
+    for (uint32_t p = service_run(run)->first_server; p < service_run(run)->first_client; p++) {
         const uint64_t sent_us = guest_sent_us(run, p, task->request.client);
 
         if (sent_us <= task->began_us) {
