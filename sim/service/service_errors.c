@@ -246,6 +246,12 @@ static uint64_t last_served_us(const struct guest_run *run, uint32_t server, boo
     return 0;
 }
 
+/* Such a server may only be passing on the errors of another. */
+static bool still_serves(const struct guest_run *run, uint32_t server, bool writes)
+{
+    return last_served_us(run, server, writes) + service_run(run)->recovery_us > sim_now(run->sim);
+}
+
 void service_explain_outage(struct guest_run *run, uint32_t server, bool writes)
 {
     const struct service_run *state = service_run(run);
@@ -257,11 +263,12 @@ void service_explain_outage(struct guest_run *run, uint32_t server, bool writes)
         return;
     }
     text_init(&text, outage.errors, sizeof(outage.errors));
-    text_format(&text, "no %s has succeeded%s%s", writes ? "write" : "read",
-                server == SIM_NONE ? "" : " at ",
+    text_format(&text,
+                outage.served_us == 0 ? "no %s%s%s has succeeded" : "the last successful %s%s%s",
+                writes ? "write" : "read", server == SIM_NONE ? "" : " at ",
                 server == SIM_NONE ? "" : service_server_name(run, server));
     if (outage.served_us > 0) {
-        text_str(&text, " since ");
+        text_str(&text, " ended at ");
         run_put_seconds(outage.served_us, &text);
     }
     for (uint32_t i = 0; i < state->server_count; i++) {
@@ -272,7 +279,8 @@ void service_explain_outage(struct guest_run *run, uint32_t server, bool writes)
         }
         text_str(&text, "; ");
         put_error(run, tally.last, &text);
-        text_format(&text, " (%u time%s)", tally.count, tally.count == 1 ? "" : "s");
+        text_format(&text, " (%u time%s%s)", tally.count, tally.count == 1 ? "" : "s",
+                    still_serves(run, i, writes) ? ", but it has served other requests" : "");
         if (weight_of(&tally) > highest) {
             highest = weight_of(&tally);
             memcpy(outage.cause, tally.cause, sizeof(outage.cause));
@@ -281,7 +289,8 @@ void service_explain_outage(struct guest_run *run, uint32_t server, bool writes)
     for (uint32_t i = 0; highest > 0 && i < state->server_count; i++) {
         const struct tally tally = commonest_of(run, i);
 
-        if (!is_absent(run, i) && strcmp(tally.cause, outage.cause) == 0) {
+        if (!is_absent(run, i) && !still_serves(run, i, writes) &&
+            strcmp(tally.cause, outage.cause) == 0) {
             guest_set_add(&outage.servers, state->first_server + i);
         }
     }

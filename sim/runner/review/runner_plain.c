@@ -80,6 +80,9 @@ static const char *phrase_of(const struct scn_action *action)
                               span_is(action->args[SCN_CRASH_KIND].text, "power"))) {
         return "power loss of {1}";
     }
+    if (kind == SCN_START && action->groups[0].at[0].kind == SCN_ROLE_ALL) {
+        return "start of each server that is down";
+    }
     if (kind == SCN_CUT && action->link == SCN_LINK_BOTH) {
         return phrases[SCN_PARTITION];
     }
@@ -174,7 +177,9 @@ static void put_trigger(const struct run *run, const struct run_fault *fault,
             return;
         }
     }
-    if (!put_any_message(pattern, out)) {
+    if (pattern->at == SIM_AT_OPENED || pattern->at == SIM_AT_CLOSED) {
+        put(out, pattern->at == SIM_AT_OPENED ? " opens a connection" : " closes a connection");
+    } else if (!put_any_message(pattern, out)) {
         scenario_explain_event(run->scenario, pattern, out);
     }
 }
