@@ -8,6 +8,10 @@ from support.checks import check, expect, expect_text
 
 CLUSTER = 'cluster programs nodes=1 service=kv recovery=5s'
 LOST_SYNC = 'after losing the data of a failed fsync'
+# The two bugs of a pair violate the same check. Those of the first two pairs also have the same title.
+PAIRS = [('responsive', 'deadlock', 'slot-leak'), ('linearizable', 'no-sync', 'unchecked-write'),
+         ('responsive', 'lock-file', 'read-only'), ('responsive', 'torn-loop', 'clock-wait'),
+         ('linearizable', 'sync-again', 'no-folder-sync'), ('program-exit', 'leftover', 'torn-exit')]
 
 
 def store(*bugs):
@@ -43,8 +47,21 @@ def outages():
     expect('a silent hang', story['cause'], 'requests time out')
     report, story = outage('jump n1 -1h', 'clock-wait')
     expect('a loud hang', story['cause'],
-           'requests time out; the log repeats "the clock is N s behind the last request"')
-    expect_text('its line', report, r'throughout the outage:\n.* n1  the clock is \d+ s behind.*\[\d times\]')
+           'requests time out; the log repeats "the clock is N s away from the last write"')
+    expect_text('its line', report, r'throughout the outage:\n.* n1  the clock is \d+ s away.*\[\d times\]')
+
+
+def server_of_outage():
+    node = r'''while read -r line; do
+        id=${line#*msg_id\":}; src=${line#*src\":}; body='"error","code":11,"text":"busy"'
+        case $line in *\"init\"*) body='"init_ok"';; *c2*) body='"write_ok"';; esac
+        echo "{\"dest\":${src%%[,\}]*},\"body\":{\"in_reply_to\":${id%%[,\}]*},\"type\":$body}}"
+    done'''
+    report, story = run('cluster maelstrom nodes=2 workload=lin-kv recovery=5s\nclient c1\nclient c2\n'
+                        'at 100ms restart n2\nevery 1s c2 put k1 1 via=n2\nat 1s c1 put k2 1 times=9\nrun 30s',
+                        *shell(node))
+    expect('the server without a success', (story['process'], story['cause']), ('n1', 'clients get "busy"'))
+    expect_text('the other one', report, r'n2 replied with the error "busy" \(\d+ times, but it has served')
 
 
 def failed_fsyncs():
@@ -113,4 +130,54 @@ def plain_faults():
     check('no effect' not in sim('run', 'test.scn'), 'a crash without a downtime has an effect')
 
 
-main([outages, failed_fsyncs, routine_lines, gravest_anomaly, history_files, plain_faults])
+def search(bugs, seeds, *words):
+    """The number of findings with each title."""
+    Path('base.scn').write_text(f'{CLUSTER}\nworkload clients=2 keys=2 every=200ms\n')
+    output = sim('fuzz', 'base.scn', '--seeds', seeds, '--jobs', 1, *store(*bugs), *words, code=(0, 1))
+    return {title: int(count) for count, title in re.findall(r'(?m)^ +(\d+)  (.*) \(first: seed', output)}
+
+
+def bugs_shown(file, bugs):
+    """The bug that alone gives the file's finding. If both do, the time of the finding decides."""
+    def finding(*chosen):
+        found = objects(sim('run', file, '--nearby', 0, '--json', *store(*chosen), code=(0, 1)))[0]['findings']
+        return [found[0]['story'][member] for member in ('kind', 'cause', 'at')] if found else []
+
+    both = finding(*bugs)
+    check(both, f'{file} passes')
+    alone = {bug: finding(bug) for bug in bugs}
+    same = {bug for bug in bugs if alone[bug][:2] == both[:2]}
+    same = same if len(same) == 1 else {bug for bug in same if alone[bug] == both}
+    return same if len(same) == 1 else set()
+
+
+def quick_pair():
+    expect('the groups', sorted(search(['lock-file', 'read-only'], '1..10')),
+           [f'responsive: clients get "the database is {state}"' for state in ('locked', 'read-only')])
+
+
+def pairs():
+    separated = 0
+    for name, *bugs in PAIRS:
+        groups = search(bugs, '1..24', '--save', bugs[0])
+        saved, reported = set(), set()
+        for file in sorted(Path(bugs[0]).glob(f'{name}*.scn')):
+            if len(saved & reported) < 2:
+                shown, whole = bugs_shown(file, bugs), file.with_suffix('.reported')
+                saved |= shown
+                reported |= bugs_shown(whole, bugs) if whole.exists() else shown
+        print(f'{bugs}: {groups}; reported {sorted(reported)}, saved {sorted(saved)}', flush=True)
+        separated += len(saved & reported) == 2
+    check(separated >= 5, f'only {separated} searches show both bugs')
+
+
+def single_bugs():
+    expect('the findings without a bug', search([], '1..12'), {})
+    for bug in (bug for _, *bugs in PAIRS for bug in bugs):
+        groups = search([bug], '1..12') or search([bug], '13..48')
+        print(f'{bug}: {groups}', flush=True)
+        check(1 <= len(groups) <= 3, f'{bug} has {len(groups)} groups')
+
+
+main([outages, failed_fsyncs, routine_lines, gravest_anomaly, history_files, plain_faults, quick_pair, pairs,
+      single_bugs, server_of_outage])

@@ -7,18 +7,21 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
 #define KEYS        64
-#define RECORDS_MAX 40
+#define RECORDS_MAX 6
+#define JUMP_MAX_S  1800
 #define SLOTS       2
 
 struct request {
@@ -98,6 +101,18 @@ static void compact(bool syncs_folder)
     records = 0;
 }
 
+static void await_clock(void)
+{
+    struct stat status;
+
+    while (has("clock-wait") && stat("log", &status) == 0 &&
+           labs(time(NULL) - status.st_mtime) > JUMP_MAX_S) {
+        fprintf(stderr, "the clock is %ld s away from the last write\n",
+                labs(time(NULL) - status.st_mtime));
+        sleep(1);
+    }
+}
+
 static void recover(void)
 {
     FILE *file = fopen("log", "r");
@@ -119,6 +134,7 @@ static void recover(void)
         fprintf(stderr, "bad checksum in record %d\n", records);
         exit(1);
     }
+    await_clock();
     refusal = access("lock", F_OK) == 0 ? "the database is locked" : NULL;
     compact(true);
 }
@@ -138,6 +154,11 @@ static void store(long key, long value)
 {
     bool saved;
 
+    if (++records >= RECORDS_MAX) {
+        values[key] = value;
+        compact(!has("no-folder-sync"));
+        return;
+    }
     if (has("lock-file")) {
         close(open("lock", O_WRONLY | O_CREAT, 0600));
     }
@@ -154,24 +175,9 @@ static void store(long key, long value)
     }
     need(saved, "writing the log");
     values[key] = value;
-    if (++records >= RECORDS_MAX) {
-        compact(!has("no-folder-sync"));
-    }
 }
 
 /* ---- the server ---- */
-
-static void await_clock(void)
-{
-    static time_t latest;
-
-    while (time(NULL) < latest) {
-        fprintf(stderr, "the clock is %ld s behind the last request\n",
-                (long)(latest - time(NULL)));
-        sleep(1);
-    }
-    latest = time(NULL);
-}
 
 /* False if the request has not arrived. */
 static bool answer(int link)
@@ -183,9 +189,7 @@ static bool answer(int link)
     if (recv(link, &request, sizeof(request), MSG_WAITALL) != sizeof(request)) {
         return false;
     }
-    if (has("clock-wait")) {
-        await_clock();
-    }
+    await_clock();
     reply.value = values[request.key];
     if (request.type == 'w' || (request.type == 'c' && reply.value == request.from)) {
         if (refusal == NULL) {
@@ -207,6 +211,7 @@ static void serve(void)
     need(bind(listener, (const struct sockaddr *)&address, sizeof(address)) == 0 &&
              listen(listener, 4096) == 0,
          "listening");
+    poll(&(struct pollfd){listener, POLLIN, 0}, 1, 1); /* its port now counts as open */
     recover();
     fputs("ready\n", stderr);
     for (int slots = SLOTS; slots > 0;) {
