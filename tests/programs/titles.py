@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests that a finding and its title name the true cause. usage: causes.py PROGRAM [CHECK...]"""
+"""Tests that a finding and its title name the true cause. usage: titles.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path
 
