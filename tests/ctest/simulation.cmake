@@ -101,10 +101,10 @@ terrarium_test(guests.pbft libraries 30 COMMAND tests/wide/pbft.sh build/terrari
 terrarium_test(mutants.explore libraries 30 COMMAND tests/wide/explore.sh build/terrarium)
 
 # --- unmodified programs ---
-# A release repeats these with the simulator under ASan and UBSan, where they take about twice as long.
+# A release repeats these with the simulator under ASan and UBSan, where they take about four times as long.
 set(sanitized_programs kernel disk network processes machine exits hangs inside findings groups causes outputs features twins actions
     systems maelstrom)
-set(sanitized ${quick} tests/programs/no_reports.sh ${python} -B)
+set(sanitized ${quick} tests/support/no_reports.sh ${python} -B)
 function(programs_test name group seconds file)
   cmake_parse_arguments(PARSE_ARGV 4 arg "LONG" "" "NEEDS")
   if(arg_LONG)
@@ -113,8 +113,8 @@ function(programs_test name group seconds file)
   terrarium_test(programs.${name} ${group} ${seconds} NEEDS ${arg_NEEDS}
                  COMMAND ${prefix} ${python} -B tests/programs/${file} build/terrarium ${arg_UNPARSED_ARGUMENTS})
   if(name IN_LIST sanitized_programs)
-    math(EXPR seconds "2 * ${seconds}")
-    terrarium_test(sanitize.programs.${name} memory ${seconds} ${sanitized}
+    math(EXPR seconds "4 * ${seconds}")
+    terrarium_test(sanitize.programs.${name} programs ${seconds} ${sanitized}
                    tests/programs/${file} build-sanitize-quick/terrarium ${arg_UNPARSED_ARGUMENTS})
   endif()
 endfunction()

@@ -4,22 +4,11 @@
 # TERRARIUM names the program (default: build-sanitize/terrarium). Exit code 77 means that a dependency is missing.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
-. tests/support/lib.sh
 TERRARIUM=$(realpath "${TERRARIUM:-build-sanitize/terrarium}")
 export TERRARIUM
 "$TERRARIUM" version >/dev/null || exit 2
 nm "$TERRARIUM" | grep -q __asan_init || { echo "sanitized: $TERRARIUM was built without AddressSanitizer"; exit 2; }
-make_work
-export ASAN_OPTIONS="log_path=$work/report" UBSAN_OPTIONS="print_stacktrace=1:log_path=$work/report"
 case $1 in
-*.py) /usr/bin/python3 "tests/live/$1" ;;
-*) "tests/live/$1" ;;
+*.py) exec tests/support/no_reports.sh /usr/bin/python3 "tests/live/$1" ;;
+*) exec tests/support/no_reports.sh "tests/live/$1" ;;
 esac
-result=$?
-for report in "$work"/report.*; do
-    [ -e "$report" ] || continue
-    echo "sanitized: $1: a report"
-    head -n 40 "$report"
-    result=1
-done
-exit $result
