@@ -159,7 +159,7 @@ def quick_pair():
 def pairs():
     separated = 0
     for name, *bugs in PAIRS:
-        groups = search(bugs, '1..24', '--save', bugs[0])
+        groups = search(bugs, '1..48', '--save', bugs[0])
         saved, reported = set(), set()
         for file in sorted(Path(bugs[0]).glob(f'{name}*.scn')):
             if len(saved & reported) < 2:
