@@ -140,7 +140,7 @@ def rare_event():
     lines = re.findall(r'(?m)^[^#\n].*', Path(finding['file']).read_text())
     check(len(lines) <= 10, 'the finding is long:\n' + '\n'.join(lines))
     sim('run', finding['file'], *node('fragile'), code=1)
-    sim('run', finding['file'], *node())
+    sim('run', finding['file'], '--nearby', 0, *node())
 
 
 def own_fuzz_line():

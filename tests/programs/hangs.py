@@ -32,7 +32,7 @@ def hung_servers():
         expect_text(mode, finding['story']['what'], 'n3 runs, but does not listen')
         check(finding['story']['at'] < 45, f'the world has idled: {finding}')
         sim('run', finding['file'], *programs(mode), code=1)
-        sim('run', finding['file'], *programs())
+        sim('run', finding['file'], '--nearby', 0, *programs())
 
 
 def client_that_cannot_choose():

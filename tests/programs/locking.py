@@ -94,7 +94,7 @@ def forks():
     saved, = Path('found').glob('*.scn')
     lines = [line for line in saved.read_text().splitlines() if not line.startswith('#')]
     check(len(lines) <= 15, f'the fork has {len(lines)} lines')
-    sim('run', saved, *node())
+    sim('run', saved, '--nearby', 0, *node())
     sim('run', saved, *node('forgets-votes'), '--plot', 'fork.svg', code=1)
     expect('decisions in the plot', len(set(re.findall('prints: committed[^<]*', Path('fork.svg').read_text()))), 2)
 
