@@ -2,6 +2,7 @@
 #include "sim/campaign/confirm.h"
 
 #include "sim/load/options.h"
+#include "sim/report/stacks.h"
 #include "sim/report/story.h"
 
 #define COMMAND_BYTES (CLI_TESTED_BYTES + 6 * PATH_MAX)
@@ -173,6 +174,7 @@ static void print_failure(FILE *out, const struct confirm_ask *ask,
     fprintf(out, ": %s\n", failure->title);
     cli_story_print(out, &result->story, CLI_STORY_ALL);
     fprintf(out, "  timeline: %s\n", command_for(ask, result, failure, &command));
+    cli_stacks_advise(out, &result->story, command.at);
 }
 
 void confirm_print(FILE *out, const struct confirm_ask *ask, const struct confirmation *result)
