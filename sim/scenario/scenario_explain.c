@@ -587,6 +587,15 @@ static void put_warmup(struct explain *explain, const struct scn_line *line)
     put(explain, ", and their times count from then");
 }
 
+static void put_release(struct explain *explain, const struct scenario *scenario)
+{
+    put(explain, "the servers use the default settings of release ");
+    put(explain, scenario->release);
+    if (quirks_of_release(scenario_rules(scenario)).bits != 0) {
+        put(explain, ", and programs get its old rules (quirks), which can hide a failure");
+    }
+}
+
 static void put_set_up(struct explain *explain, const struct scn_line *line)
 {
     const struct scenario *scenario = explain->scenario;
@@ -650,12 +659,7 @@ static void put_set_up(struct explain *explain, const struct scn_line *line)
         put_span(explain, line->target);
         return;
     case SCN_RELEASE:
-        put(explain, "the servers use the default settings of release ");
-        put(explain, scenario->release);
-        put(explain,
-            quirks_of_release(scenario_rules(scenario)).bits == 0
-                ? ""
-                : ", and unmodified programs get its old rules (quirks), which can hide a failure");
+        put_release(explain, scenario);
         return;
     case SCN_BUGGIFY:
         put_buggify(explain, line);
