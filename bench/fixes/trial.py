@@ -10,6 +10,8 @@ from catalogue import BenchmarkError
 from planted import Edits, build
 from simulator import SEEDS_MAX
 
+NOT_FAULTS = ("start", "heal", "repair", "resume", "release", "rush", "verify", "end", "expect")
+
 
 def extract(pattern: str, text: str) -> str:
     match = re.search(pattern, text, re.MULTILINE)
@@ -32,7 +34,9 @@ class Finding:
 
     @property
     def seed(self) -> str:
-        return extract(r"^fuzz .*seeds=(\d+)", self.file.read_text())
+        """A file names its seed in its `fuzz` line or its first comment, unless the default seed fails."""
+        named = re.search(r"^(?:fuzz .*seeds=|# Generated .* --seed )(\d+)", self.file.read_text(), re.MULTILINE)
+        return named[1] if named else "1"
 
     @property
     def lines(self) -> list[str]:
@@ -42,8 +46,7 @@ class Finding:
     def faults(self) -> int:
         """Counts the actions, except repairs and the control of the workload."""
         verbs = re.findall(r"^(?:at +\S+)? +([a-z-]+)", "\n".join(self.lines), re.MULTILINE)
-        return sum(verb not in ("start", "heal", "resume", "release", "rush", "verify", "end", "expect")
-                   for verb in verbs)
+        return sum(verb not in NOT_FAULTS for verb in verbs)
 
 
 @dataclass(frozen=True)
