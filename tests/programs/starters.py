@@ -117,7 +117,11 @@ def servers():
 
 def loop():
     """The steps of the README, with a python3 that works only outside the simulator."""
-    home = install('loop')
+    home = Path.cwd()
+    home.chmod(0o755)
+    os.mkdir('loop')
+    os.chdir('loop')
+    install('servers')
     shell('terrarium sim new db --service kv')
     Path('shims').mkdir()
     Path('shims/python3').write_text(f'#!/bin/sh\n: >{Path.cwd()}/asked && exec /usr/bin/python3 "$@"\n')
