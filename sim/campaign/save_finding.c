@@ -9,6 +9,7 @@
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 /* Returns false if the saved file does not fail like the finding. */
@@ -24,15 +25,17 @@ static bool take_story(const struct scenario *scenario, struct campaign_kind *ki
     }
     if (report.story != NULL && saved_is_violated_again(saved_violation(scenario), &report) &&
         campaign_same_group(report.story, &kind->story)) {
-        kind->story = *report.story;
+        kind->shrunk = malloc(sizeof(*kind->shrunk));
+    }
+    if (report.story != NULL && kind->shrunk != NULL) {
+        *kind->shrunk = *report.story;
         kind->unusual = saved_unusual(scenario);
-        kind->is_shrunk = true;
         if (kind->told) {
             cli_shrunk_print(stdout, scenario);
         }
     }
     run_drop(run);
-    return kind->is_shrunk;
+    return kind->shrunk != NULL;
 }
 
 /* Returns false unless kind->file is a completely shrunk form of the finding. */

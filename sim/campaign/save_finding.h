@@ -4,8 +4,8 @@
 
 #include "sim/campaign/summary.h"
 
-/* Write the first world of a kind into settings->save, and shrink it if `shrinks`. The story of
- * programs then becomes that of the shrunk world, whose lines are printed if the kind is `told`.
+/* Write the first world of a kind into settings->save, and shrink it if `shrinks`. For programs,
+ * that sets kind->shrunk, and prints the shrunk lines if the kind is `told`.
  * On failure it prints the reason, and sets kind->file to "". */
 void campaign_save(const struct campaign_settings *settings, const struct campaign_report *report,
                    struct campaign_kind *kind, bool shrinks);

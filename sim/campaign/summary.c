@@ -105,10 +105,10 @@ void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
                                const struct campaign_kind *kind)
 {
     const bool tested =
-        kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided && !kind->is_shrunk;
+        kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided && kind->shrunk == NULL;
 
     if (kind->result != RUN_GOOD) {
-        cli_story_print(out, &kind->story,
+        cli_story_print(out, kind->shrunk != NULL ? kind->shrunk : &kind->story,
                         CLI_STORY_ALL | (tested || kind->unusual != 0 ? CLI_STORY_NO_GUESS : 0));
     }
     for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
@@ -560,6 +560,11 @@ static void json_failure(struct json *json, const struct campaign_report *report
     json_string_end(json);
     json_put_str(json, "file", kind->file);
     cli_story_json(json, &kind->story);
+    if (kind->shrunk != NULL) {
+        json_put_map(json, "shrunk");
+        cli_story_json(json, kind->shrunk);
+        json_map_end(json);
+    }
     text_init(&command, room, sizeof(room));
     put_timeline(report, kind, &command);
     json_put_str(json, "timeline", room);

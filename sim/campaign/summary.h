@@ -17,16 +17,16 @@
 struct campaign_kind {
     char name[CAMPAIGN_NAME_BYTES];
     uint64_t count, first_seed;
-    uint32_t result;  /* enum run_result; RUN_GOOD for an expected loss */
-    uint64_t needs;   /* of the first one: see struct campaign_outcome */
-    uint32_t only;    /* the same */
-    char file[512];   /* "" when it was not saved */
-    bool rough;       /* shrinking was stopped early */
-    bool view;        /* also write a page of its run */
-    bool died;        /* see struct campaign_outcome */
-    bool told;        /* its story has been printed */
-    bool is_shrunk;   /* `story` is that of the shrunk world */
-    uint32_t unusual; /* what that world needs: see struct shrink_report */
+    uint32_t result;          /* enum run_result; RUN_GOOD for an expected loss */
+    uint64_t needs;           /* of the first one: see struct campaign_outcome */
+    uint32_t only;            /* the same */
+    char file[512];           /* "" when it was not saved */
+    bool rough;               /* shrinking was stopped early */
+    bool view;                /* also write a page of its run */
+    bool died;                /* see struct campaign_outcome */
+    bool told;                /* its story has been printed */
+    struct run_story *shrunk; /* of the shrunk world, or NULL; the campaign frees it */
+    uint32_t unusual;         /* what that world needs: see struct shrink_report */
     struct run_story story;
 };
 

@@ -427,6 +427,9 @@ int cli_fuzz_campaign(const struct campaign_settings *settings)
     run_worlds(&campaign);
     result = campaign.error != CLI_OK && campaign.report.worlds == 0 ? campaign.error
                                                                      : conclude_campaign(&campaign);
+    for (uint32_t i = 0; i < campaign.report.kind_count; i++) {
+        free(campaign.report.kinds[i].shrunk);
+    }
     others_drop(&others);
     free(campaign.report.probes);
     return result;
