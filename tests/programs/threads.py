@@ -72,9 +72,14 @@ def stall_line():
 
 
 def shrinking():
-    Path('race.scn').write_text(f'cluster programs nodes=3\n{RACE}at 0s stall-threads all for 10s\nrun 10s\n')
-    sim('shrink', 'race.scn', '--seed', '1', '-o', 'small.scn', '--program', f'node={build("gap")} call')
-    expect_text('the result', Path('small.scn').read_text(), r'stall-threads n\d .* for \d{1,3}ms\n')
+    """Frequent stalls shrink to one node and a short time. Rare ones must stay long enough to fail again."""
+    def shrunk(rate):
+        Path('race.scn').write_text(f'cluster programs nodes=3\n{RACE}at 0s stall-threads all{rate} for 10s\nrun 10s\n')
+        sim('shrink', 'race.scn', '--seed', '1', '-o', 'small.scn', '--program', f'node={build("gap")} call')
+        return Path('small.scn').read_text()
+
+    expect_text('the result', shrunk(' rate=50%'), r'stall-threads n\d .* for \d{1,3}ms\n')
+    expect_text('its nearby worlds', shrunk(''), r'same way: [4-9] of (6|12)\.')
 
 
 def loops():
