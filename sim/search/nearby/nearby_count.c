@@ -8,7 +8,7 @@
 #define WORLDS_LEAST        6u
 #define WORLDS_MAX          500u
 #define WORLDS_WITHOUT_RATE 10u
-#define WORLDS_WITHOUT_COST 40u
+#define WORLDS_WITHOUT_COST 80u
 
 static uint64_t lower(uint64_t one, uint64_t other)
 {
