@@ -58,6 +58,13 @@ static uint32_t jobs_of(const struct sim_run *settings)
     return cores < 1 ? 1 : cores > CLI_JOBS_MAX ? CLI_JOBS_MAX : (uint32_t)cores;
 }
 
+/* If the file itself fails again, its summary says so, which scripts expect as the last line. */
+static bool is_printed(const struct confirmation *result)
+{
+    return result->verdict == CONFIRM_STILL_FAILS && !result->failure.of_reported &&
+           result->failure.number == 0;
+}
+
 static void report(struct sim_run *settings, const struct confirm_ask *ask,
                    const struct confirmation *result)
 {
@@ -68,7 +75,7 @@ static void report(struct sim_run *settings, const struct confirm_ask *ask,
         struct json findings = json_entries(&settings->sum.findings);
 
         confirm_json(&fixes, &findings, ask, result);
-    } else {
+    } else if (!is_printed(result)) {
         confirm_print(stdout, ask, result);
     }
     if (junit != NULL) {

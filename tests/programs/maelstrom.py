@@ -222,7 +222,7 @@ def rings():
         expect('different majorities', len({frozenset(nodes) for nodes in reached.values()}), count)
         check(' cut ' not in sim(*words, '--release', '0.6'), 'release 0.6 has a ring')
     output = test('g-counter --node-count 5 --nemesis partition --seed 2', 'once', code=1)
-    expect_text('a ring that loses messages', output, r'cut n\d <-> ')
+    expect_text('a ring that loses messages', output, r'between n\d and \{n\d, n\d\} ')
 
 
 def histories():

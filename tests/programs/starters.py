@@ -129,7 +129,7 @@ def loop():
     make = f'PATH={Path.cwd()}/shims:$PATH make -C db'
     output, _ = shell(f'{make} test', code=2)
     expect_text('one fault', output, r'faults before it.*\n.*power loss of n1.*\n.*values.json.*\n  last output')
-    expect_text('the bug', shell(f'{make} replay', code=2)[0], 'STILL FAILS')
+    expect_text('the bug', shell(f'{make} replay', code=2)[0], 'VIOLATED')
     output, _ = shell(f'sed -i "/^node/s/$/ --fixed/" db/db.programs && {make} replay')
     check('would have failed' in output and 'weak' not in output and 'another failure' not in output, output)
     os.chdir(home)
