@@ -21,7 +21,8 @@ def failover():
     sim('run', '--quiet', *BINARY, *(file for file in files if file not in seeded),
         *(SCENARIOS / f'{name}.scn' for name in ('large_reply', 'power_after_election', 'lost_write', 'shut_out',
                                                  'address_acl', 'event_without_zxid', 'crash_after_promise',
-                                                 'lone_quorum', 'discarded_write', 'killed_after_failed_fsync')))
+                                                 'lone_quorum', 'discarded_write', 'killed_after_failed_fsync',
+                                                 'commit_while_stopping')))
     if LONG:
         sim('run', '--quiet', *BINARY, '--seeds', '1..10', '--jobs', '2', *seeded)
     sim('twice', *BINARY, files[0])

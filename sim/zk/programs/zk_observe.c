@@ -95,6 +95,14 @@ static void serve(struct zk_run *zk, uint32_t process, int64_t zxid)
             zxid);
 }
 
+/* A leader that is shutting down closes all its ports first, but still commits its proposals. */
+static bool is_finishing(const struct zk_run *zk, uint32_t process)
+{
+    const struct zk_observed *server = zk_observed(zk, process);
+
+    return server->last > server->applied && sim_program_port(zk->run->sim, process, 0) == 0;
+}
+
 /* Both servers listen on the quorum port only while they lead. */
 static void update_role(struct zk_run *zk, uint32_t process)
 {
@@ -112,7 +120,7 @@ static void update_role(struct zk_run *zk, uint32_t process)
             take_role(zk, process, ROLE_LEADING, process);
         }
         server->has_port = true;
-    } else if ((role == ROLE_LEADING && server->has_port) ||
+    } else if ((role == ROLE_LEADING && server->has_port && !is_finishing(zk, process)) ||
                (role == ROLE_LOADING && sim_is_listening(sim, process, ZK_PORT_ELECTION)) ||
                (learns(zk, process) && !sim_is_connected(sim, process, server->conn))) {
         take_role(zk, process, ROLE_LOOKING, SIM_NONE);
