@@ -168,6 +168,17 @@ static void lender_send(struct fx *fx)
     }
 }
 
+/* This must be quick under sanitizers too, since a closed connection lingers for only 3 s. */
+static bool lender_expects(struct span bytes)
+{
+    for (size_t i = 0; i < bytes.len && i < 251; i++) {
+        if (bytes.at[i] != (lender.received + i) % 251) {
+            return false;
+        }
+    }
+    return bytes.len <= 251 || memcmp(bytes.at, bytes.at + 251, bytes.len - 251) == 0;
+}
+
 /* It sends to itself, and overwrites its buffer in the next step. */
 static void lender_step(void *self, const struct input *in, struct fx *fx)
 {
@@ -181,12 +192,9 @@ static void lender_step(void *self, const struct input *in, struct fx *fx)
     } else if ((in->kind == IN_OPENED && in->opened.conn == 1) || in->kind == IN_DRAINED) {
         lender_send(fx);
     } else if (in->kind == IN_BYTES) {
-        while (fx->taken < in->bytes.span.len &&
-               in->bytes.span.at[fx->taken] == lender.received % 251) {
-            fx->taken++;
-            lender.received++;
-        }
-        ck_assert_uint_eq(fx->taken, in->bytes.span.len);
+        ck_assert(lender_expects(in->bytes.span));
+        fx->taken = in->bytes.span.len;
+        lender.received += fx->taken;
     } else if (in->kind == IN_CLOSED) {
         fx_halt(fx, in->closed.err == ERR_OK ? HEARD_ALL : HEARD_OTHER, span_text("done"));
     }

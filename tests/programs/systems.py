@@ -7,7 +7,7 @@ import re
 import shlex
 from pathlib import Path
 
-from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, objects, sim
+from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, sim
 from support.checks import check, expect, expect_text
 
 SERVICE = f'{PYTHON} -IS {HERE}/clients/service.py'
@@ -271,10 +271,14 @@ def ensemble_worlds():
     Path('base.scn').write_text(LAYERS.replace('nodes=2', 'nodes=3'))
     worlds = ''.join(world_texts(10, *words, '--profile', 'damage'))
     expect('servers that lose data', set(re.findall(r'(?:wipe|rot|restore|lie-fsync) (\w)', worlds)), {'n'})
-    if LONG:
-        output = sim(*words, '--program', f'node={ON_ZOOKEEPER} stale', '--findings', '1', '--plain', '--json', code=1)
-        expect_text('stale reads', str(objects(output)), 'linearizable')
+
+
+def stale_ensemble():
+    Path('base.scn').write_text(LAYERS.replace('nodes=2', 'nodes=3'))
+    Path('system').write_text(layers('stale'))
+    output = sim('fuzz', 'base.scn', '--programs', 'system', '--seeds', '1..200', '--findings', 1, '--plain', code=1)
+    expect_text('stale reads', output, 'violates linearizable')
 
 
 main([files, separators, accepted_features, mistakes, steps, prepare_step, spared_steps,
-      own_random_faults, groups, findings, ensemble, ensemble_worlds])
+      own_random_faults, groups, findings, ensemble, ensemble_worlds, stale_ensemble])
