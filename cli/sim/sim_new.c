@@ -8,13 +8,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 /* sim_new.c - `sim new`: creates a starter project, as a renamed copy of a folder of
  * examples/lease/. That of a protocol contains a copy of the guest library, so it
  * works at once. With --sdk it depends on the package from sdk/ instead. */
 
-#define NAME_MAX_BYTES 30u
+#define NAME_MAX_BYTES  30u
+#define TEMPLATE_DATE   "date=2027-01-01"
+#define SECONDS_PER_DAY 86400
 
 static const char *const languages[] = {"c", "python", "go", "java", "rust", NULL};
 static const char *const clients[] = {"kazoo", "curator", NULL};
@@ -85,7 +88,7 @@ struct replacement {
 
 struct project {
     const char *omitted; /* a file or folder of the template, or NULL */
-    struct replacement replacements[3];
+    struct replacement replacements[4];
     char name[3][NAME_MAX_BYTES + 1]; /* lease, Lease, LEASE */
     uint32_t files;
 };
@@ -320,13 +323,17 @@ static int make_project(const char *name, uint32_t language, bool with_sdk, cons
 
 static int make_server_project(const char *name, uint32_t service)
 {
+    const time_t tomorrow = time(NULL) + SECONDS_PER_DAY; /* today's certificates are valid then */
+    char date[sizeof(TEMPLATE_DATE)] = TEMPLATE_DATE;
     struct project project = {
         .omitted = "clients",
         .replacements = {{service_variants[0].options, service_variants[service].options},
-                         {service_variants[0].check, service_variants[service].check}}};
+                         {service_variants[0].check, service_variants[service].check},
+                         {TEMPLATE_DATE, date}}};
     char from[PATH_MAX];
     char to[PATH_MAX];
 
+    (void)strftime(date, sizeof(date), "date=%Y-%m-%d", gmtime(&tomorrow));
     if (!name_take(&project, name) || !copy_template(&project, "servers") ||
         !find_template(service_variants[service].client, from) || !join(to, name, "client.py") ||
         !copy_file(&project, from, to)) {

@@ -433,3 +433,22 @@ struct span symptom_frame(struct span line)
     }
     return frame;
 }
+
+/* The words are those of OpenSSL, Go, Java, rustls and GnuTLS. Some logs have them very late. */
+bool symptom_is_certificate_date(struct span line)
+{
+    static const char *const phrases[] = {
+        "certificate is not yet valid", "certificate has expired",   "CertificateNotYetValid",
+        "CertificateExpired",           "validity check failed",     "certificate: NotValidYet",
+        "certificate: Expired",         "certificate not valid yet", "certificate expired",
+        "not yet valid certificate",    "expired certificate"};
+
+    for (size_t at = 0; at < line.len; at++) {
+        for (uint32_t i = 0; i < ARRAY_COUNT(phrases); i++) {
+            if (has_at(line, at, phrases[i])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}

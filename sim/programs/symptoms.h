@@ -56,5 +56,7 @@ bool symptom_begins_trace(struct span line);
 /* The function in this line of a trace of Go or of a sanitizer, or the place of a Rust panic. It is
  * empty for other lines, and for the code of runtimes, standard libraries and loggers. */
 struct span symptom_frame(struct span line);
+/* Does the line say that a certificate is not valid yet, or not any more? */
+bool symptom_is_certificate_date(struct span line);
 
 #endif

@@ -1,3 +1,4 @@
+#include "sim/scenario/date.h"
 #include "sim/scenario/feature_list.h"
 #include "sim/scenario/scenario_in.h"
 
@@ -202,6 +203,15 @@ static void check_zero_times(struct scn_parse *parse)
     }
 }
 
+static void check_date(struct scn_parse *parse)
+{
+    const struct scn_arg *date = &parse->scenario->common_args[SCN_CLUSTER_DATE];
+
+    if (date->given && date_read(date->text) == 0) {
+        scn_wrong(parse, column_of(parse->line, date), DATE_EXPECTED, date->text);
+    }
+}
+
 static void check_features(struct scn_parse *parse)
 {
     const struct scn_arg *features = &parse->scenario->common_args[SCN_CLUSTER_FEATURES];
@@ -228,6 +238,7 @@ void scn_check_ranges(struct scn_parse *parse)
                        "expected a memory limit from 1 to 1000000 MiB, found ");
         warn_if(parse, memory->number == 0, memory, "the default of 16 MiB is used instead of ");
         check_features(parse);
+        check_date(parse);
         return;
     case SCN_LINK:
         check_settings(parse, scn_link_params, SCN_LINK_PARAMS);

@@ -40,6 +40,8 @@ const struct guest_param scn_cluster_params[] = {
     [SCN_CLUSTER_INTENDED_EXIT] = KEY(
         "intended-exit", GUEST_TEXT,
         "a text that a program prints before it exits or aborts on purpose; | separates several"),
+    [SCN_CLUSTER_DATE] =
+        KEY("date", GUEST_WORD, "the day on which the world begins, as in 2027-03-31"),
 };
 const struct guest_param scn_operation_params[] = {
     [SCN_OPERATION_TIMES] =
@@ -83,7 +85,7 @@ const struct guest_param scn_disk_params[] = {
     [SCN_DISK_RULES] = {.name = "rules",
                         .kind = GUEST_CHOICE,
                         .flags = GUEST_KEYED,
-                        .words = "linux|posix",
+                        .words = "linux|posix|ext4|xfs|btrfs",
                         .help = "what a power loss may do to the files of an unmodified program"},
 };
 const struct guest_param scn_clock_params[] = {

@@ -34,7 +34,10 @@
     X(ANY_TORN_LENGTH, "0.6", "A torn file can end after any sector.")                           \
     X(READABLE_LOST_PAGES, "0.6", "The pages that a failed fsync has lost never give EIO.")      \
     X(LENIENT_AIO, "0.6", "`RWF_NOWAIT`, AIO's fsync and `io_getevents` differ from Linux.")     \
-    X(CLEAN_SPLITS, "0.6", "`sim maelstrom` has no overlapping majorities.")
+    X(CLEAN_SPLITS, "0.6", "`sim maelstrom` has no overlapping majorities.")                     \
+    X(MIXED_FILE_SYSTEMS, "0.7", "A disk has the weakest rules of ext4, XFS and Btrfs at once.") \
+    X(NO_IPV6_SOCKETS, "0.7", "A socket of the family `AF_INET6` cannot be created.")            \
+    X(HOST_SETTINGS, "0.7", "Listings, limits, addresses and files in `/etc` depend on the host.")
 
 enum quirk {
 #define X(name, until, sentence) QUIRK_##name,

@@ -2,7 +2,7 @@
 #ifndef SIM_WORLD_CACHED_H
 #define SIM_WORLD_CACHED_H
 
-#include "sim/sim.h"
+#include "sim/world/file_system.h"
 
 /* Instead of SIM_SET_NEW: the name is a hard link to the file with the number in the status. The
  * mode of a symbolic link or socket includes its type, and a link's target follows its status. */
@@ -10,10 +10,14 @@
 
 #define SIM_PAGE_BYTES 4096u
 
+/* In FX_APPEND and SIM_SET_LENGTH: 0, or the end of a write whose last bytes are left out. */
+#define WRITTEN_END b
+
 /* The choices in which machines or releases differ. */
 struct sim_cache_rules {
-    bool any_torn_length; /* a torn file can end after any sector */
-    bool lost_pages_fail; /* see sim_file_readable_end */
+    enum sim_file_system file_system; /* unless one is set already */
+    bool any_torn_length;             /* a torn file can end after any sector */
+    bool lost_pages_fail;             /* see sim_file_readable_end */
 };
 void sim_disk_set_rules(struct sim *sim, uint32_t process, struct sim_cache_rules rules);
 /* How often the machine has lost its page cache. */

@@ -24,6 +24,14 @@ void sim_clock_init(struct sim_process *p)
     p->base_wall_us = (int64_t)SIM_WALL_START_MS * 1000;
 }
 
+void sim_set_date(struct sim *sim, int64_t wall_ms)
+{
+    ENSURE(sim->now_us == 0);
+    for (uint32_t i = 0; i < sim->process_count; i++) {
+        sim->processes[i]->base_wall_us = (wall_ms + sim->processes[i]->clock.offset_ms) * 1000;
+    }
+}
+
 /* How far the clocks should have advanced since base_us. */
 static uint64_t clock_passed(const struct sim_process *p, uint64_t now_us)
 {

@@ -43,6 +43,9 @@ uint64_t sim_step_mono_us(const struct sim *sim, uint32_t process);
 /* When it was last told that a file operation has failed; 0: never. */
 uint64_t sim_disk_error_us(const struct sim *sim, uint32_t process);
 
+/* Before the first event: all wall clocks begin at this time instead of SIM_WALL_START_MS. */
+void sim_set_date(struct sim *sim, int64_t wall_ms);
+
 /* The worst that its clocks have done so far. */
 struct sim_drift {
     int32_t slowest_ppm, fastest_ppm; /* the extremes of rate_ppm, including 0 */

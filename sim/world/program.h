@@ -9,7 +9,7 @@
  * - FX_APPEND, FX_TRUNCATE, FX_RENAME and FX_REMOVE only change the page cache. They never fail and
  *   have no IN_DONE, so the program's kernel calls sim_disk_state first.
  * - A name that ends with a slash is a folder, and its rename takes its content along.
- * - entries.c lists what an FX_SYNC covers. With a = SIM_SYNC_DATA it is an fdatasync. */
+ * - disk/README.md lists what an FX_SYNC covers. With a = SIM_SYNC_DATA it is an fdatasync. */
 #ifndef SIM_WORLD_PROGRAM_H
 #define SIM_WORLD_PROGRAM_H
 
@@ -95,8 +95,6 @@ struct sim_file_status {
 };
 /* Call this at each start. Returns the highest number that a file has had. */
 uint64_t sim_disk_mount(struct sim *sim, uint32_t process);
-/* A power loss may leave all that POSIX permits. Other processes than programs ignore this. */
-void sim_disk_allow_posix(struct sim *sim, uint32_t process, bool allowed);
 /* Treat the earlier writes of a program as old enough for write-back. */
 void sim_disk_write_back(struct sim *sim, uint32_t process);
 /* The time that a file gets now. As on Linux, it is coarser than the wall clock. */

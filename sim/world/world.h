@@ -203,6 +203,13 @@ struct sim_write {
     uint8_t *saved;      /* the previous bytes, to undo a truncation or an overwrite */
     uint64_t length;     /* of the file after it */
     int64_t modified_ns; /* of the file before it */
+    /* Of a program on a real file system (journal.c): */
+    bool resizes;       /* it is also an entry of sim_cache.changes */
+    bool allocates;     /* it needs a new length or new blocks */
+    bool early;         /* it is written back as soon as names are */
+    bool undone;        /* the power loss has taken that entry, that length or those blocks */
+    uint64_t serial;    /* sim_cache.serial before it */
+    uint64_t allocated; /* the leading bytes that could be overwritten in place before it */
 };
 struct sim_file {
     enum file_dir dir;
@@ -280,19 +287,25 @@ struct sim_inode {
     /* A hard link is only a name. It holds the file that has its content and status, even after
      * that file has lost its own name. NULL for other files. */
     struct sim_file *original;
+    /* Of journal.c: */
+    uint64_t sync_serial, data_serial; /* an fsync or fdatasync commits the changes before these */
+    uint64_t written_end;              /* of its content, including written zeros */
+    uint64_t rewrite_end_us;           /* until then, its writes replace content that was cut off */
+    bool logged;                       /* it may be in the log of Btrfs */
     /* Scratch values of entries.c. */
-    uint64_t entry_pass, status_pass, content_pass;
+    uint64_t entry_pass, status_pass, content_pass, length_pass, name_pass;
     struct sim_file *folder;
 };
 
 struct sim_cache {
-    bool posix; /* sim_disk_allow_posix */
+    enum sim_file_system file_system;
     struct sim_cache_rules rules;
     uint64_t power_losses;
     bool has_lost;                   /* the data of a failed fsync, in any file */
     struct sim_file *roots[DEVICES]; /* the folder "./" of each enum file_dir */
     struct ring changes[DEVICES];    /* of entries and status, not durable yet; oldest first */
     uint64_t serial;                 /* the number of changes so far */
+    uint64_t logged_serial[DEVICES]; /* its value at the last fsync */
     uint64_t pass;                   /* of entries.c over the changes */
     uint64_t last_number;            /* of a file */
     uint64_t written_back_us;        /* sim_disk_write_back: earlier writes are durable */
@@ -912,6 +925,8 @@ void sim_entries_sync(struct sim *sim, struct sim_store *disk, const struct sim_
 /* Make the changes durable that were made until then. */
 void sim_entries_settle(struct sim *sim, struct sim_store *disk, uint64_t until_us);
 void sim_entries_lose(struct sim *sim, struct sim_process *p);
+/* The newest write of the file has set its length. */
+void sim_entries_resize(struct sim *sim, struct sim_store *disk, struct sim_file *file);
 
 /* ---- clock.c ---- */
 void sim_clock_init(struct sim_process *p);

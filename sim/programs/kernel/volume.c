@@ -4,6 +4,7 @@
  * corruption has left. */
 #include "sim/programs/kernel/volume.h"
 
+#include "base/array.h"
 #include "base/ensure.h"
 #include "base/hash.h"
 #include "sim/programs/layer/layer.h"
@@ -134,6 +135,19 @@ static void volume_load(struct kernel *kernel, struct bytes *files, const struct
     bytes_raw(files, &file, sizeof(file));
 }
 
+/* All disks of a world are alike. Btrfs keeps the least, and XFS differs little from ext4. */
+static enum sim_file_system volume_choose_file_system(const struct kernel *kernel)
+{
+    static const enum sim_file_system choices[] = {SIM_FS_BTRFS, SIM_FS_BTRFS, SIM_FS_EXT4,
+                                                   SIM_FS_EXT4, SIM_FS_XFS};
+    const uint64_t seed = kernel->run->seed;
+
+    if (kernel_has_quirk(kernel, QUIRK_MIXED_FILE_SYSTEMS)) {
+        return SIM_FS_MIXED;
+    }
+    return seed == 0 ? SIM_FS_BTRFS : choices[hash_u64(seed, SIM_NONE) % ARRAY_COUNT(choices)];
+}
+
 void volume_boot(struct kernel *kernel, struct bytes *files)
 {
     struct sim *sim = kernel->run->sim;
@@ -152,7 +166,8 @@ void volume_boot(struct kernel *kernel, struct bytes *files)
                               hash_u64(~kernel->run->seed, kernel->number) % 2 == 0;
     sim_disk_set_rules(
         sim, kernel->number,
-        (struct sim_cache_rules){.any_torn_length = kernel_has_quirk(kernel, QUIRK_ANY_TORN_LENGTH),
+        (struct sim_cache_rules){.file_system = volume_choose_file_system(kernel),
+                                 .any_torn_length = kernel_has_quirk(kernel, QUIRK_ANY_TORN_LENGTH),
                                  .lost_pages_fail = volume->lost_pages_fail});
     volume->fills_blocks =
         kernel->run->seed != 0 && hash_u64(kernel->run->seed, kernel->number) % 2 == 0;
@@ -294,11 +309,13 @@ static void volume_emit(struct kernel *kernel, const struct node *node, struct e
     }
 }
 
-static void volume_emit_status(struct kernel *kernel, const struct node *node, uint32_t what)
+static void volume_emit_status(struct kernel *kernel, const struct node *node, uint32_t what,
+                               uint64_t written_end)
 {
     volume_emit(kernel, node,
                 (struct effect){.kind = FX_TRUNCATE,
                                 .size = node->status.length,
+                                .WRITTEN_END = written_end,
                                 .c = what,
                                 .bytes = span_make(&node->status, sizeof(node->status))});
 }
@@ -328,7 +345,7 @@ void volume_set_status(struct kernel *kernel, struct node *node)
         if (place_stat(kernel, path, &status)) {
             node_take_status(node, &status);
         }
-        volume_emit_status(kernel, node, SIM_SET_STATUS);
+        volume_emit_status(kernel, node, SIM_SET_STATUS, 0);
     }
 }
 
@@ -381,7 +398,7 @@ void volume_link(struct kernel *kernel, struct node *node, const struct place *p
         node_set_name(further, place->dir, span_text(place->name), false);
         further->original = node;
         further->status = node->status;
-        volume_emit_status(kernel, further, SIM_SET_LINK);
+        volume_emit_status(kernel, further, SIM_SET_LINK, 0);
     }
 }
 
@@ -503,7 +520,8 @@ void volume_rename(struct kernel *kernel, const struct place *from, const struct
 
 /* ---- content ---- */
 
-void volume_resize(struct kernel *kernel, struct node *node, uint64_t length)
+static void volume_set_length(struct kernel *kernel, struct node *node, uint64_t length,
+                              uint64_t written_end)
 {
     if (length < node->status.length && length < node->status.reserved) {
         node->status.reserved = length;
@@ -512,7 +530,12 @@ void volume_resize(struct kernel *kernel, struct node *node, uint64_t length)
     node->stored = node->stored < length ? node->stored : length;
     node->known.len = node->known.len < length ? node->known.len : length;
     volume_touch(kernel, node);
-    volume_emit_status(kernel, node, SIM_SET_LENGTH);
+    volume_emit_status(kernel, node, SIM_SET_LENGTH, written_end);
+}
+
+void volume_resize(struct kernel *kernel, struct node *node, uint64_t length)
+{
+    volume_set_length(kernel, node, length, 0);
 }
 
 /* Padding and repeated bytes are left out, so that scenarios see a log grow by its records. */
@@ -522,6 +545,7 @@ void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, str
     const uint64_t end = offset + bytes.len;
     const uint64_t length = end > node->status.length ? end : node->status.length;
     const bool leaves_hole = offset > volume_space(node);
+    const uint64_t written_end = kernel_has_quirk(kernel, QUIRK_MIXED_FILE_SYSTEMS) ? 0 : end;
     size_t len = bytes.len;
     bool reserves;
 
@@ -538,6 +562,7 @@ void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, str
         volume_emit(kernel, node,
                     (struct effect){.kind = FX_APPEND,
                                     .offset = offset + same,
+                                    .WRITTEN_END = len < bytes.len ? written_end : 0,
                                     .length = length,
                                     .bytes = span_make(bytes.at + same, len - same)});
     }
@@ -546,7 +571,7 @@ void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, str
         node->status.reserved = end;
     }
     if (reserves || len == same) {
-        volume_resize(kernel, node, length);
+        volume_set_length(kernel, node, length, written_end);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_clues.h"
 #include "sim/runner/evidence/runner_evidence.h"
+#include "sim/scenario/date.h"
 #include "sim/world/program.h"
 
 #define INVOLVED_MAX   4u
@@ -354,6 +355,28 @@ static uint32_t blamed_of(const struct run *run, const struct run_story *story)
     return SIM_NONE;
 }
 
+/* After a fault, a wrong clock may be the cause instead of the date. */
+static bool tell_date(const struct run *run, struct run_story *story)
+{
+    const struct run_output *output = output_of(run);
+    const struct scn_arg *date = &run->scenario->common_args[SCN_CLUSTER_DATE];
+    const uint32_t count = story->fault_count == 0 ? output->count : output->calm_count;
+    struct text text;
+
+    for (uint32_t i = 0; i < count; i++) {
+        if (symptom_is_certificate_date(output->entries[i].text)) {
+            text_init(&text, story->advice, sizeof(story->advice));
+            text_format(&text, "%s rejects the dates of a certificate, and the world begins on ",
+                        run_process_name(run, output->entries[i].process));
+            text_span(&text, date->given ? date->text : span_text(DATE_DEFAULT));
+            text_str(&text, "; set date=YYYY-MM-DD on the `cluster` line to a day after the "
+                            "certificate was issued, and before it expires");
+            return true;
+        }
+    }
+    return false;
+}
+
 void blame_tell(struct run *run, const struct run_report *report, const struct run_found *found,
                 struct run_story *story)
 {
@@ -381,6 +404,7 @@ void blame_tell(struct run *run, const struct run_report *report, const struct r
     blame = found->line == 0 ? blame_check(run, found, &who, story)
                              : blame_line(run, &run->scenario->lines[found->line - 1], &who, story);
     blame = run_tell_refusals(run, report, &who, story) ? "" : blame;
+    blame = tell_date(run, story) ? "" : blame;
     if (blame != NULL) {
         text_init(&text, story->blame, sizeof(story->blame));
         text_str(&text, blame);

@@ -15,7 +15,9 @@
 #include "sim/runner/play/runner_tap.h"
 #include "sim/runner/runner_hooks.h"
 #include "sim/runner/runner_role.h"
+#include "sim/scenario/date.h"
 #include "sim/world/faults.h"
+#include "sim/world/file_system.h"
 #include "sim/world/program.h"
 #include "sim/world/twin.h"
 
@@ -274,7 +276,8 @@ static void set_up_rules(struct run *run, const struct scn_line *line, const str
 {
     for (uint32_t p = 0; p < run->process_count; p++) {
         if (line->from.count == 0 || guest_set_has(set, p)) {
-            sim_disk_allow_posix(run->sim, p, line->args[SCN_DISK_RULES].number == 1);
+            sim_disk_set_file_system(run->sim, p,
+                                     (enum sim_file_system)line->args[SCN_DISK_RULES].number);
         }
     }
 }
@@ -407,6 +410,8 @@ static bool set_up_trace_events(struct run *run)
 
 bool run_set_up(struct run *run)
 {
+    const struct scn_arg *date = &run->scenario->common_args[SCN_CLUSTER_DATE];
+
     run_obligations_make(run);
     if (!open_world(run) || !set_up_face(run) || !set_up_trace_events(run) || !build_servers(run) ||
         !build_clients(run) || !run_twins_build(run) || !set_up_processes(run) ||
@@ -415,6 +420,9 @@ bool run_set_up(struct run *run)
             run_defect(run, "out of memory", "");
         }
         return false;
+    }
+    if (date->given) {
+        sim_set_date(run->sim, date_read(date->text));
     }
     run_fuzz_set_up(run);
     run_byz_set_up(run);

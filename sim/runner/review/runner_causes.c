@@ -6,6 +6,7 @@
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/faults/runner_log.h"
 #include "sim/runner/review/runner_plain.h"
+#include "sim/world/file_system.h"
 #include "sim/world/loss.h"
 
 #define TWINS_LISTED 4u
@@ -203,6 +204,23 @@ static void put_end(const struct choice *choice, uint32_t index, struct text *te
 
 /* ---- their words ---- */
 
+#define MIXED_RULES " (mixed rules of 0.7)"
+
+static const char *file_system_words(const struct choice *choice, const struct run_fault *fault)
+{
+    static const char *const words[] = {[SIM_FS_ANY] = "",
+                                        [SIM_FS_POSIX] = " (rules=posix)",
+                                        [SIM_FS_EXT4] = " (rules=ext4)",
+                                        [SIM_FS_XFS] = " (rules=xfs)",
+                                        [SIM_FS_BTRFS] = " (rules=btrfs)",
+                                        [SIM_FS_MIXED] = MIXED_RULES};
+    const uint32_t process = guest_set_has(&fault->hit, choice->blamed)
+                                 ? choice->blamed
+                                 : guest_set_next(&fault->hit, 0);
+
+    return process == SIM_NONE ? "" : words[sim_disk_file_system(choice->run->sim, process)];
+}
+
 /* Those of the blamed process, or those of all others. Returns how many did not fit. */
 static uint32_t put_losses_of(const struct choice *choice, const struct run_fault *fault,
                               bool blamed, const char **before, struct text *text)
@@ -213,7 +231,8 @@ static uint32_t put_losses_of(const struct choice *choice, const struct run_faul
         if ((loss->process == choice->blamed) != blamed) {
             continue;
         }
-        if (text->len + loss->words.len + sizeof(", n100's , and 1000 more changes") > text->room) {
+        if (text->len + loss->words.len + sizeof(", n100's , and 1000 more" MIXED_RULES) >
+            text->room) {
             left_out++;
             continue;
         }
@@ -240,6 +259,7 @@ static void put_losses(const struct choice *choice, const struct run_fault *faul
     if (left_out > 0) {
         text_format(text, "%sand %u more", before, left_out);
     }
+    text_str(text, file_system_words(choice, fault));
 }
 
 static void put_tokens(const struct scn_line *line, struct text *text)

@@ -5,6 +5,7 @@
 #include "sim/world/world.h"
 
 #include "base/ensure.h"
+#include "sim/world/disk/journal.h"
 #include "sim/world/file_events.h"
 
 /* With its defaults, Linux has written data back after about 30 s (vm.dirty_expire_centisecs), and
@@ -42,6 +43,7 @@ struct sim_inode *sim_inode_of(struct sim *sim, struct sim_store *disk, struct s
             .mode = cache_is_folder(span_make(file->name, file->name_len)) ? 0755 : 0644,
             .user = SIM_OWN_ID,
             .group = SIM_OWN_ID};
+        file->inode->written_end = file->size;
     }
     return file->inode;
 }
@@ -126,16 +128,28 @@ uint64_t sim_disk_mount(struct sim *sim, uint32_t process)
     return cache->last_number;
 }
 
-void sim_disk_allow_posix(struct sim *sim, uint32_t process, bool allowed)
+void sim_disk_set_file_system(struct sim *sim, uint32_t process, enum sim_file_system system)
 {
     if (sim_is_program(sim, process)) {
-        sim_cache_of(sim, &sim->processes[process]->disk)->posix = allowed;
+        sim_cache_of(sim, &sim->processes[process]->disk)->file_system = system;
     }
+}
+
+enum sim_file_system sim_disk_file_system(const struct sim *sim, uint32_t process)
+{
+    const struct sim_cache *cache = sim->processes[process]->disk.cache;
+
+    return cache == NULL ? SIM_FS_ANY : cache->file_system;
 }
 
 void sim_disk_set_rules(struct sim *sim, uint32_t process, struct sim_cache_rules rules)
 {
-    sim_cache_of(sim, &sim->processes[process]->disk)->rules = rules;
+    struct sim_cache *cache = sim_cache_of(sim, &sim->processes[process]->disk);
+
+    cache->rules = rules;
+    if (cache->file_system == SIM_FS_ANY) {
+        cache->file_system = rules.file_system;
+    }
 }
 
 uint64_t sim_disk_power_losses(struct sim *sim, uint32_t process)
@@ -217,13 +231,20 @@ uint64_t sim_file_synced_bytes(const struct sim *sim, uint32_t process, uint32_t
  * keep them readable until then. Btrfs does not even save them with a write to the same page
  * (Rebello et al., "Can Applications Recover from fsync Failures?", USENIX ATC 2020). */
 
+static bool is_written_back(const struct sim *sim, const struct sim_cache *cache,
+                            const struct sim_write *write)
+{
+    return write->at_us + (write->early ? WRITE_BACK_NAMES_US : WRITE_BACK_DATA_US) <=
+               sim->now_us ||
+           write->at_us < cache->written_back_us;
+}
+
 static void cache_write_back(struct sim *sim, const struct sim_store *disk, struct sim_file *file)
 {
     const struct sim_write *write;
 
-    while (!disk->cache->posix && (write = ring_at(&file->writes, 0)) != NULL &&
-           (write->at_us + WRITE_BACK_DATA_US <= sim->now_us ||
-            write->at_us < disk->cache->written_back_us)) {
+    while (!journal_is_posix(disk->cache) && (write = ring_at(&file->writes, 0)) != NULL &&
+           is_written_back(sim, disk->cache, write)) {
         sim_file_settle(sim, file, file->writes.head + 1);
     }
 }
@@ -372,7 +393,6 @@ static bool stale_note_loss(const struct sim *sim, struct sim_store *disk, struc
     return false;
 }
 
-/* Any other change makes even an fdatasync commit the journal. */
 static bool cache_only_overwrites(const struct sim_file *file)
 {
     for (uint64_t i = 0; i < ring_count(&file->writes); i++) {
@@ -388,9 +408,10 @@ static bool cache_only_overwrites(const struct sim_file *file)
 void sim_cache_submit(struct sim *sim, struct sim_store *disk, const struct effect *effect,
                       struct sim_job *job)
 {
-    job->changes_mark = disk->cache->serial;
-    job->data_only = effect->a == SIM_SYNC_DATA &&
-                     (disk->cache->posix || job->file == NULL || cache_only_overwrites(job->file));
+    job->changes_mark = journal_reach(disk->cache, job->file, effect->a == SIM_SYNC_DATA);
+    job->data_only =
+        effect->a == SIM_SYNC_DATA && !journal_orders_lengths(disk->cache) &&
+        (journal_is_posix(disk->cache) || job->file == NULL || cache_only_overwrites(job->file));
     if (job->file != NULL && job->err == ERR_OK && !disk->set.lie) {
         sim_inode_of(sim, disk, job->file)->submitted = job->mark;
     }
@@ -421,8 +442,15 @@ static struct sim_write *cache_record(struct sim *sim, struct sim_file *file, ui
     return write;
 }
 
-static void cache_write(struct sim *sim, struct sim_file *file, const struct effect *effect)
+static uint64_t cache_length(const struct sim_file *file)
 {
+    return file->length > file->size ? file->length : file->size;
+}
+
+static void cache_write(struct sim *sim, const struct sim_cache *cache, struct sim_file *file,
+                        const struct effect *effect)
+{
+    const uint64_t length = cache_length(file);
     uint64_t end = effect->offset + effect->bytes.len;
     uint64_t size = file->size;
 
@@ -439,6 +467,7 @@ static void cache_write(struct sim *sim, struct sim_file *file, const struct eff
         sim_file_resize(sim, file, end);
     }
     memcpy(file->at + effect->offset, effect->bytes.at, effect->bytes.len);
+    journal_note_write(cache, file, length, effect->WRITTEN_END != 0 ? effect->WRITTEN_END : end);
 }
 
 static void cache_truncate(struct sim *sim, struct sim_file *file, uint64_t size)
@@ -501,7 +530,14 @@ static void cache_set(struct sim *sim, struct sim_store *disk, const struct effe
         return;
     }
     if (effect->c == SIM_SET_LENGTH || file->size > 0) {
+        const uint64_t length = cache_length(file);
+
         cache_truncate(sim, file, effect->size);
+        if (effect->WRITTEN_END != 0) {
+            journal_note_write(disk->cache, file, length, effect->WRITTEN_END);
+        } else {
+            journal_note_resize(sim, disk, file, length);
+        }
     }
     if (effect->bytes.len > sizeof(status)) { /* the target of a symbolic link */
         sim_file_resize(sim, file, effect->bytes.len - sizeof(status));
@@ -531,7 +567,7 @@ static void cache_relink(struct sim *sim, struct sim_process *p, const struct ef
 
 static void cache_write_back_names(struct sim *sim, struct sim_store *disk)
 {
-    if (!disk->cache->posix && sim->now_us >= WRITE_BACK_NAMES_US) {
+    if (!journal_is_posix(disk->cache) && sim->now_us >= WRITE_BACK_NAMES_US) {
         sim_entries_settle(sim, disk, sim->now_us - WRITE_BACK_NAMES_US);
     }
 }
@@ -540,7 +576,7 @@ void sim_disk_write_back(struct sim *sim, uint32_t process)
 {
     struct sim_store *disk = &sim->processes[process]->disk;
 
-    if (disk->cache != NULL && !disk->cache->posix && sim->now_us > 0) {
+    if (disk->cache != NULL && !journal_is_posix(disk->cache) && sim->now_us > 0) {
         disk->cache->written_back_us = sim->now_us;
         sim_entries_settle(sim, disk, sim->now_us - 1);
     }
@@ -575,7 +611,8 @@ void sim_cache_effect(struct sim *sim, struct sim_process *p, const struct effec
         file = file != NULL ? sim_file_original(file) : cache_create(sim, disk, effect, now_ns);
         (void)sim_inode_of(sim, disk, file);
         if (effect->kind == FX_APPEND) {
-            cache_write(sim, file, effect);
+            cache_write(sim, disk->cache, file, effect);
+            journal_note_time(disk->cache, file, now_ns);
             cache_touch(file, now_ns);
         } else {
             cache_set(sim, disk, effect, file);
@@ -593,7 +630,7 @@ void sim_file_write_mapped(struct sim *sim, uint32_t process, uint64_t number, u
 
     if (file != NULL && sim_is_up(sim, process)) { /* unless the world is being closed */
         sim_mix(sim, 32 + FX_APPEND, process, sim_hash(bytes) + offset);
-        cache_write(sim, file,
+        cache_write(sim, sim->processes[process]->disk.cache, file,
                     &(struct effect){.offset = offset, .length = file->length, .bytes = bytes});
         cache_touch(file, sim_disk_time_ns(sim, process));
         file->inode->stored = true;

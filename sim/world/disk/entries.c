@@ -1,58 +1,16 @@
-/* entries.c - the changes of a program's folders, modes and owners that are not durable yet.
+/* entries.c - the changes of a program's folders, modes, owners and lengths that are not durable.
  *
  * An entry is a name in a folder, and a folder is known by its identity, not by its path. A change
  * leaves the list when it becomes durable, together with the earlier changes that it needs. A power
  * loss undoes some of the rest, and then derives all paths again.
  *
- * ext4 and XFS commit their changes in order. Btrfs adds to such a prefix only what was fsynced. So
- * the states of all three are a prefix of the changes, plus those that an fsync covers:
- *
- *     fsync of     covers                                              with POSIX alone
- *     a file       its name and status, and its new folders            its status
- *     a folder     the same, and its entries                           its status and entries
- *
- * An fdatasync of mere overwrites leaves out the status and renames, as on ext4. POSIX promises no
- * order, so any change may be lost. */
+ * README.md says which changes an fsync covers on each file system. */
 #include "sim/world/world.h"
 
 #include "base/ensure.h"
+#include "sim/world/disk/change.h"
+#include "sim/world/disk/journal.h"
 #include "sim/world/misuse.h"
-
-struct entry {
-    struct sim_file *folder; /* NULL: there is no entry */
-    int64_t folder_ns;       /* its time of modification before the change */
-    char name[SIM_FILE_NAME_MAX + 1];
-};
-/* A creation has only `to`, a removal only `from`, and a change of the status neither. */
-struct change {
-    uint64_t serial, at_us;
-    bool kept;
-    struct sim_file *file;
-    struct sim_file *replaced; /* the file that had the entry `to`, or NULL */
-    struct entry from, to;
-    struct sim_file_status before;
-    int64_t modified_ns; /* of the file after the change */
-};
-
-static struct span file_path(const struct sim_file *file)
-{
-    return span_make(file->name, file->name_len);
-}
-
-static bool is_folder(const struct sim_file *file)
-{
-    return cache_is_folder(file_path(file));
-}
-
-static bool is_of_status(const struct change *change)
-{
-    return change->from.folder == NULL && change->to.folder == NULL;
-}
-
-static bool is_creation(const struct change *change)
-{
-    return change->from.folder == NULL && change->to.folder != NULL;
-}
 
 /* The entry that a path names. Its name has no slash at the end. */
 static struct entry entry_at(struct sim *sim, struct sim_store *disk, enum file_dir dir,
@@ -113,6 +71,13 @@ static void change_record(struct sim *sim, struct sim_store *disk, struct change
     inode->status.changed_ns = now_ns;
     entry_touch(&change->from, now_ns);
     entry_touch(&change->to, now_ns);
+    journal_note_change(cache, change->file,
+                        change->write_mark != 0 ||
+                            (is_creation(change) && change->file->inode == inode));
+    journal_note_change(cache, change->replaced, false);
+    journal_note_change(cache, change->from.folder, true);
+    journal_note_change(cache, change->to.folder, true);
+    tree_log_note(change);
     file_hold(change->file);
     file_hold(change->replaced);
     file_hold(change->from.folder);
@@ -191,6 +156,9 @@ void sim_entries_relink(struct sim *sim, struct sim_store *disk, struct sim_file
     if (change.replaced != NULL) {
         sim_inode_of(sim, disk, sim_file_original(change.replaced))->status.changed_ns = now_ns;
     }
+    if (change.replaced != NULL && disk->cache->file_system == SIM_FS_EXT4) {
+        journal_flush(sim_file_original(file));
+    }
     change_record(sim, disk, &change, now_ns);
     entries_rename(sim, disk, file, name);
 }
@@ -202,6 +170,13 @@ void sim_entries_set_status(struct sim *sim, struct sim_store *disk, struct sim_
 
     change_record(sim, disk, &change, status->changed_ns);
     file->inode->status = *status;
+}
+
+void sim_entries_resize(struct sim *sim, struct sim_store *disk, struct sim_file *file)
+{
+    struct change change = {.file = file, .write_mark = file->writes.tail};
+
+    change_record(sim, disk, &change, file->inode->status.changed_ns);
 }
 
 /* ---- what a change needs ---- */
@@ -226,6 +201,9 @@ static bool change_is_needed(const struct sim_cache *cache, const struct change 
 {
     const struct sim_inode *inode = sim_file_original(change->file)->inode;
 
+    if (change->write_mark != 0) {
+        return inode->length_pass == cache->pass;
+    }
     if (is_of_status(change)) {
         return inode->status_pass == cache->pass;
     }
@@ -239,8 +217,9 @@ static void need_free_name(struct ring *changes, uint64_t index, const struct en
     while (index-- > 0) {
         struct change *earlier = ring_at(changes, index);
 
-        if (earlier->from.folder == entry->folder && strcmp(earlier->from.name, entry->name) == 0) {
+        if (entry_equal(&earlier->from, entry)) {
             earlier->kept = true;
+            earlier->from_kept = true;
             return;
         }
     }
@@ -251,7 +230,10 @@ static void change_need_earlier(const struct sim_cache *cache, struct ring *chan
     const struct change *change = ring_at(changes, index);
     const struct sim_file *removed = change->to.folder == NULL ? change->file : change->replaced;
 
-    if (is_of_status(change) || !cache->posix) {
+    if (change->write_mark != 0) {
+        change->file->inode->length_pass = cache->pass;
+    }
+    if (is_of_status(change) || !journal_is_posix(cache)) {
         sim_file_original(change->file)->inode->status_pass = cache->pass;
     }
     if (is_of_status(change)) {
@@ -259,9 +241,12 @@ static void change_need_earlier(const struct sim_cache *cache, struct ring *chan
     }
     need_entry(cache, change->file);
     need_entry(cache, change->replaced);
-    if (!cache->posix) {
+    if (cache->file_system == SIM_FS_MIXED) {
         need_new_folder(cache, change->from.folder);
         need_new_folder(cache, change->to.folder);
+    } else if (!journal_is_posix(cache) && change->file->inode->name_pass != cache->pass) {
+        need_new_folder(cache, change->to.folder); /* only that of its latest name */
+        change->file->inode->name_pass = cache->pass;
     }
     if (removed != NULL) { /* a folder was empty by then */
         removed->inode->content_pass = cache->pass;
@@ -308,10 +293,13 @@ static void change_forget(struct sim *sim, const struct change *change)
     sim_file_release(sim, change->to.folder);
 }
 
-static void changes_forget_kept(struct sim *sim, struct ring *changes)
+static void changes_forget_kept(struct sim *sim, struct sim_cache *cache, struct ring *changes)
 {
     uint64_t left = 0;
 
+    if (cache->file_system == SIM_FS_BTRFS) {
+        tree_log_split(sim, cache, changes);
+    }
     for (uint64_t i = 0; i < ring_count(changes); i++) {
         const struct change *change = ring_at(changes, i);
 
@@ -329,13 +317,14 @@ static void changes_forget_kept(struct sim *sim, struct ring *changes)
 static bool sync_covers(const struct sim_cache *cache, const struct sim_job *job,
                         const struct change *change)
 {
-    if (change->from.folder == job->file || change->to.folder == job->file) {
+    if (journal_is_shared(cache) || change->from.folder == job->file ||
+        change->to.folder == job->file) {
         return true;
     }
     if (sim_file_original(change->file) != job->file) {
         return false;
     }
-    if (cache->posix) {
+    if (journal_is_posix(cache)) {
         return is_of_status(change) && !job->data_only;
     }
     return is_creation(change) || !job->data_only;
@@ -357,19 +346,28 @@ void sim_entries_sync(struct sim *sim, struct sim_store *disk, const struct sim_
     struct change *change;
     uint64_t count = 0;
 
+    sim_inode_of(sim, disk, job->file)->logged = true;
+    cache->logged_serial[sim_device(disk, job->file->dir)] = job->changes_mark;
     while ((change = ring_at(changes, count)) != NULL && change->serial < job->changes_mark) {
+        const bool own = sim_file_original(change->file) == job->file;
+
         change->kept = sync_covers(cache, job, change);
+        change->from_kept = own || change->from.folder == job->file;
+        change->to_kept = own || change->to.folder == job->file;
+        tree_log_note(change);
         count++;
     }
     if (count == 0) {
         return;
     }
-    cache->pass++;
-    if (!cache->posix) {
-        need_folders(sim, disk, job->file);
-    }
-    changes_complete(cache, changes, count);
-    changes_forget_kept(sim, changes);
+    do {
+        cache->pass++;
+        if (!journal_is_posix(cache)) {
+            need_folders(sim, disk, job->file);
+        }
+        changes_complete(cache, changes, count);
+    } while (cache->file_system == SIM_FS_BTRFS && tree_log_follow(cache, changes, count));
+    changes_forget_kept(sim, cache, changes);
 }
 
 void sim_entries_settle(struct sim *sim, struct sim_store *disk, uint64_t until_us)
@@ -469,9 +467,24 @@ static void status_undo(const struct change *change)
     }
 }
 
+static void length_undo(const struct change *change)
+{
+    const struct ring *writes = &change->file->writes;
+
+    if (change->write_mark > writes->head) {
+        struct sim_write *write = ring_at(writes, change->write_mark - 1 - writes->head);
+
+        write->undone = true;
+    }
+}
+
 static void change_undo(struct sim *sim, const struct sim_cache *cache, struct ring *files,
                         const struct change *change)
 {
+    if (change->write_mark != 0) {
+        length_undo(change);
+        return;
+    }
     if (is_of_status(change)) {
         status_undo(change);
         return;
@@ -486,7 +499,35 @@ static void change_undo(struct sim *sim, const struct sim_cache *cache, struct r
     entry_touch(&change->from, change->from.folder_ns);
 }
 
-/* A new file must exist to be torn. The first draw is for a commit just before the power loss,
+/* Btrfs keeps its log up to date, and the fsync of any file saves the whole log. */
+static void changes_choose_logged(struct sim *sim, struct sim_process *p, uint32_t device)
+{
+    const struct sim_cache *cache = p->disk.cache;
+    struct change *change;
+
+    for (uint64_t i = 0; (change = ring_at(&cache->changes[device], i)) != NULL &&
+                         change->serial < cache->logged_serial[device];
+         i++) {
+        if (!change->kept && tree_log_may_have(change)) {
+            const uint64_t draw = sim_draw_next(sim, DRAW_TEAR, p->index, i);
+
+            change->kept = sim_draw_ppm(sim, draw, p->disk.set.keep_ppm);
+            change->from_kept = change->kept && sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0;
+            change->to_kept = change->kept;
+        }
+    }
+}
+
+/* A new file must exist to be torn. Half of the torn files lose a new length. */
+static bool is_kept_by_tear(struct sim *sim, const struct sim_disk *set,
+                            const struct change *change, uint64_t draw)
+{
+    return change->from.folder == NULL &&
+           sim_draw_ppm(sim, sim_draw_more(draw, DRAW_TEAR), set->tear_ppm) &&
+           (change->write_mark == 0 || sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0);
+}
+
+/* The first draw is for a commit just before the power loss,
  * without which the end of a long list would hardly ever survive. */
 static void changes_choose(struct sim *sim, struct sim_process *p, uint32_t device)
 {
@@ -500,19 +541,24 @@ static void changes_choose(struct sim *sim, struct sim_process *p, uint32_t devi
         struct change *change = ring_at(changes, i);
         uint64_t draw = sim_draw_next(sim, DRAW_KEEP, p->index, key + i);
 
-        change->kept = (all && !cache->posix) || sim_draw_ppm(sim, draw, set->keep_ppm) ||
-                       (change->from.folder == NULL &&
-                        sim_draw_ppm(sim, sim_draw_more(draw, DRAW_TEAR), set->tear_ppm));
-        if (!change->kept && !cache->posix) {
+        change->kept = (all && !journal_is_posix(cache)) ||
+                       sim_draw_ppm(sim, draw, set->keep_ppm) ||
+                       is_kept_by_tear(sim, set, change, draw);
+        change->from_kept = change->kept;
+        change->to_kept = change->kept;
+        if (!change->kept && !journal_is_posix(cache)) {
             break;
         }
     }
+    if (cache->file_system == SIM_FS_BTRFS) {
+        changes_choose_logged(sim, p, device);
+    }
     cache->pass++;
     changes_complete(cache, changes, ring_count(changes));
-    changes_forget_kept(sim, changes);
+    changes_forget_kept(sim, cache, changes);
 }
 
-/* The other changes of a file that vanishes do not matter. */
+/* The other changes of a file that vanishes do not matter. loss.c reports lengths. */
 static void changes_report(const struct sim *sim, const struct sim_process *p,
                            const struct ring *changes)
 {
@@ -523,11 +569,24 @@ static void changes_report(const struct sim *sim, const struct sim_process *p,
             sim_report_loss(sim, p, change->replaced, "is the old file again");
         } else if (is_creation(change) && change->file->linked) {
             sim_report_loss(sim, p, change->file, LOSS_OF_CREATION);
-        } else if (!is_creation(change) && change->file->entry_durable) {
+        } else if (!is_creation(change) && change->write_mark == 0 && change->file->entry_durable) {
             sim_report_loss(sim, p, change->file,
                             is_of_status(change)        ? "lost a change of its status"
                             : change->to.folder == NULL ? LOSS_OF_REMOVAL
                                                         : LOSS_OF_RENAME);
+        }
+    }
+}
+
+static void files_cut_journal(const struct sim_store *disk)
+{
+    for (uint32_t i = 0; i < disk->count; i++) {
+        struct sim_file *file = sim_file_original(disk->files[i]);
+        const struct change *lost = ring_at(&disk->cache->changes[sim_device(disk, file->dir)], 0);
+
+        file->inode->logged = false;
+        if (lost != NULL) {
+            journal_cut(disk->cache, file, lost->serial);
         }
     }
 }
@@ -551,6 +610,7 @@ void sim_entries_lose(struct sim *sim, struct sim_process *p)
         }
     }
     files_link_all(sim, disk, &files);
+    files_cut_journal(disk);
     sim_entries_settle(sim, disk, UINT64_MAX);
     for (uint64_t i = 0; i < ring_count(&files); i++) {
         sim_file_release(sim, *(struct sim_file **)ring_at(&files, i));

@@ -7,12 +7,12 @@
  *
  * The page cache of a program (cache.c) loses nothing at a KILL. At a power loss, each of its files
  * is kept, lost or torn as a whole, and each sector of a torn file has one of its versions.
- * entries.c decides about its names.
+ * entries.c decides about its names, and journal.c about the lengths that are possible with them.
  *
  * All writes that are not durable are undone, from the newest one back, but their bytes are kept.
  * Then those that survive are done again, so that a hole in the middle reads as zeros. */
 #include "base/ensure.h"
-#include "sim/world/world.h"
+#include "sim/world/disk/journal.h"
 
 #define LOSS_HEAD 32u
 
@@ -24,7 +24,10 @@ struct loss_redo {
     uint8_t *bytes;  /* of an append */
     uint64_t length; /* of a program's file after it */
     int64_t modified_ns;
-    uint64_t kept; /* the part of `len` that has survived */
+    uint64_t kept;          /* the part of `len` that has survived */
+    bool committed, undone; /* what the journal has decided about its length */
+    uint64_t allocated;     /* as in struct sim_write */
+    uint64_t unallocated;   /* so many of its last bytes have lost their place on the disk */
 };
 
 void sim_want_losses(struct sim *sim, struct sim_losses losses)
@@ -116,6 +119,7 @@ static void loss_write(struct sim *sim, struct sim_file *file, struct loss_redo 
                        uint64_t from, uint64_t end)
 {
     ENSURE(end <= redo->len);
+    end = end < redo->len - redo->unallocated ? end : redo->len - redo->unallocated;
     if (end > from) {
         if (file->size < redo->offset + end) {
             sim_file_resize(sim, file, redo->offset + end);
@@ -228,6 +232,44 @@ static uint64_t loss_least_length(const struct sim_file *file, uint64_t length,
     return length;
 }
 
+/* ext4 journals the length of an append to its last block at once, without the data. Returns that
+ * length after a random number of the writes. Source: Linux, ext4_da_should_update_i_disksize. */
+static uint64_t loss_early_length(uint64_t length, const struct loss_redo *redos, uint64_t count,
+                                  uint64_t draw)
+{
+    const uint64_t block_end = (length + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
+
+    for (uint64_t i = 0; i < count && i <= draw % count && !redos[i].undone; i++) {
+        length = redos[i].length < block_end ? redos[i].length : block_end;
+    }
+    return length;
+}
+
+/* Sets `unallocated`. Returns true if the journal has lost a length or blocks of the file. */
+static bool loss_unallocate(struct loss_redo *redos, uint64_t count)
+{
+    uint64_t room = UINT64_MAX;
+
+    for (uint64_t i = 0; i < count; i++) {
+        const uint64_t end = redos[i].offset + redos[i].len;
+
+        room = redos[i].undone && redos[i].allocated < room ? redos[i].allocated : room;
+        if (end > room) {
+            redos[i].unallocated = redos[i].offset < room ? end - room : redos[i].len;
+        }
+    }
+    return room != UINT64_MAX;
+}
+
+/* The number of writes up to the last length that the journal has kept. */
+static uint64_t loss_count_committed(const struct loss_redo *redos, uint64_t count)
+{
+    while (count > 0 && !redos[count - 1].committed) {
+        count--;
+    }
+    return count;
+}
+
 /* The same as loss_redo_sectors for all writes to a file of a program. Nothing survives a lost
  * truncation, because the later data went to other blocks. */
 static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct sim_file *file,
@@ -237,36 +279,47 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
     bool keep = sim_draw_ppm(sim, draw, p->disk.set.keep_ppm);
     bool tear = !keep && sim_draw_ppm(sim, sim_draw_more(draw, DRAW_TEAR), p->disk.set.tear_ppm);
     uint64_t length = file->durable_length > file->size ? file->durable_length : file->size;
-    uint64_t uncut = 0; /* the first write after the last truncation that is kept */
+    uint64_t uncut = 0; /* the first write after the last new length that is kept */
     uint64_t done = 0;
+    const uint64_t reached = keep || tear ? count : loss_count_committed(redos, count);
+    const bool only_length = tear && p->disk.cache->file_system == SIM_FS_EXT4 &&
+                             sim_draw_more(draw, DRAW_TEAR_HOW) % 4 == 0;
+    const bool shortened = loss_unallocate(redos, count);
 
-    for (; done < count && (keep || tear); done++) {
+    for (; done < reached; done++) {
         struct loss_redo *redo = &redos[done];
 
-        if (redo->truncates && tear && hash_u64(done, ~draw) % 2 == 0) {
+        if (redo->truncates && !redo->committed &&
+            (redo->undone || (tear && hash_u64(done, ~draw) % 2 == 0))) {
             break;
         }
-        if (redo->truncates) {
+        if (redo->truncates || redo->committed) {
             redo->kept = redo->len;
             uncut = done + 1;
-            length = redo->offset;
+            length = redo->length;
             sim_file_resize(sim, file, file->size < redo->offset ? file->size : redo->offset);
         } else if (keep) {
             loss_write(sim, file, redo, 0, redo->len);
-        } else {
+        } else if (tear && !only_length) {
             loss_redo_sectors(sim, file, redo, draw, done, count);
         }
     }
-    if (done < count || (tear && sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0)) {
-        if (p->disk.cache->posix || p->disk.cache->rules.any_torn_length) {
+    if (done < count || shortened || (tear && sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0)) {
+        if (journal_is_posix(p->disk.cache) || p->disk.cache->rules.any_torn_length) {
             file->length = uncut > 0 ? 0 : file->durable_length;
         } else {
-            file->length = loss_least_length(file, length, redos + uncut, done - uncut);
+            file->length = only_length
+                               ? loss_early_length(length, redos + uncut, done - uncut,
+                                                   sim_draw_more(draw, DRAW_TEAR_AT))
+                               : loss_least_length(file, length, redos + uncut, done - uncut);
             sim_file_resize(sim, file, file->size < file->length ? file->size : file->length);
         }
         sim_cache_revert(file, done < count ? redos[done].modified_ns : redos[0].modified_ns);
     }
     file->durable_length = file->length;
+    if (file->inode->written_end > file->length) {
+        file->inode->written_end = file->length > file->size ? file->length : file->size;
+    }
 }
 
 /* Data that a failed sync dropped was only in the cache. */
@@ -324,7 +377,10 @@ static void loss_power_file(struct sim *sim, const struct sim_process *p, struct
                                    .offset = write->offset,
                                    .len = write->len,
                                    .length = write->length,
-                                   .modified_ns = write->modified_ns};
+                                   .modified_ns = write->modified_ns,
+                                   .committed = write->resizes && !write->undone,
+                                   .undone = write->undone,
+                                   .allocated = write->allocated};
         if (!write->truncates && write->len > 0) {
             redo->bytes = sim_get(sim, write->len);
             memcpy(redo->bytes, file->at + write->offset, write->len);
