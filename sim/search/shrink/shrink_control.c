@@ -11,9 +11,9 @@ static bool is_fault(const struct scn_line *line)
 {
     return (line->action != NULL && line->action->fault != NULL &&
             (scn_breaks(line->action->fault->fault) || line->action->fault->fault == SCN_BACKUP)) ||
-           line->kind == SCN_LINK || line->kind == SCN_DISK || line->kind == SCN_CLOCK ||
-           line->kind == SCN_FUZZ || line->kind == SCN_BYZ || line->kind == SCN_BUGGIFY ||
-           line->kind == SCN_TWIN || line->kind == SCN_ROUND;
+           line->kind == SCN_LINK || (line->kind == SCN_DISK && !shrink_names_file_system(line)) ||
+           line->kind == SCN_CLOCK || line->kind == SCN_FUZZ || line->kind == SCN_BYZ ||
+           line->kind == SCN_BUGGIFY || line->kind == SCN_TWIN || line->kind == SCN_ROUND;
 }
 
 struct span shrink_faultless(struct shrink *shrink, const struct scenario *scenario,

@@ -6,6 +6,7 @@
 #include "sim/search/shrink/shrink.h"
 #include "sim/search/shrink/shrink_course.h"
 #include "sim/support/bump.h"
+#include "sim/world/file_system.h"
 
 /* How a run failed: all of this is equal for two runs that fail in the same way. */
 struct shrink_signature {
@@ -110,6 +111,12 @@ static inline bool shrink_repairs(const struct scn_action *action)
     return action->fault != NULL && scn_repairs(action->fault->fault);
 }
 
+/* Such a line stays, since a fix need not work on other file systems. */
+static inline bool shrink_names_file_system(const struct scn_line *line)
+{
+    return line->kind == SCN_DISK && line->args[SCN_DISK_RULES].number >= SIM_FS_EXT4;
+}
+
 static inline bool shrink_is_timed(const struct scn_line *line)
 {
     return line->kind == SCN_ACTION || scn_is_timed(line);
@@ -194,6 +201,7 @@ void shrink_slow(struct shrink *shrink);
 void shrink_features(struct shrink *shrink);
 void shrink_stalls(struct shrink *shrink);
 bool shrink_restart(struct shrink *shrink);
+bool shrink_isolated_holder(struct shrink *shrink);
 bool shrink_lost_write(struct shrink *shrink);
 void shrink_length(struct shrink *shrink);
 /* Shrink the sequence that begins at `from`. Returns false if it cannot be rewritten. */

@@ -114,6 +114,9 @@ void shrink_sign(const struct scenario *scenario, const struct run_report *repor
         signature->title = hash_bytes(span_text(report->story->cause), signature->title);
         signature->title = hash_bytes(span_text(report->story->frame), signature->title);
     }
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        signature->title += shrink_names_file_system(&scenario->lines[i]) ? 1 : 0;
+    }
     for (uint32_t i = 0; !report->found && i < report->verdict_count; i++) {
         if (report->verdicts[i].mark == RUN_FAILED) {
             const struct run_verdict *verdict = &report->verdicts[i];

@@ -1,5 +1,5 @@
-/* shrink_restart.c - first guesses for the failures that a restart exposes. Each replaces all
- * faults of a world with one or two, so it saves most of the long trials if it is right. */
+/* shrink_restart.c - first guesses for the failures that a restart or one outage exposes. Each
+ * replaces all faults of a world with one or two, so it saves most long trials if it is right. */
 #include "sim/search/shrink/shrink_in.h"
 
 #include "base/array.h"
@@ -8,6 +8,8 @@
 
 #define SECOND_US   1000000u
 #define SERVERS_MAX 3u
+#define EXCLUSIVE   "exclusive "
+#define MARGIN_S    5u /* a session expires a little earlier or later in another schedule */
 #define CRASH_S     5u /* the server must have time to write more after the error */
 
 /* The server's complaint depends on which writes have failed. */
@@ -216,4 +218,47 @@ bool shrink_lost_write(struct shrink *shrink)
     write_loss(&guess, 0);
     return shrink->spare.count < shrink->text.count &&
            shrink_try_first(shrink, tasks, write_loss, &guess) < tasks;
+}
+
+/* ---- two holders: without the earlier faults, another client would hold the lock ---- */
+
+/* The duration of the longest network outage that is under way at the symptom; 0 without one.
+ * TCP's back-off can double it. */
+static uint64_t outage_at_symptom_us(struct shrink *shrink)
+{
+    const struct shrink_course *course = shrink->course;
+    uint64_t longest_us = 0;
+
+    for (uint32_t at = 0; at < shrink->text.count && at < COURSE_LINES; at++) {
+        const struct scn_action *action = shrink_line(shrink, at)->action;
+        const enum scn_fault fault =
+            action == NULL || action->fault == NULL ? SCN_END : action->fault->fault;
+
+        if ((fault == SCN_CUT || fault == SCN_ISOLATE || fault == SCN_PARTITION) &&
+            !course->lines[at].idle && course->lines[at].fault_us <= course->symptom_us &&
+            course->symptom_us - course->lines[at].fault_us <= 2 * action->for_us &&
+            action->for_us > longest_us) {
+            longest_us = action->for_us;
+        }
+    }
+    return longest_us;
+}
+
+bool shrink_isolated_holder(struct shrink *shrink)
+{
+    const unsigned outage_s =
+        (unsigned)((outage_at_symptom_us(shrink) + SECOND_US - 1) / SECOND_US);
+    char room[80];
+    struct text line;
+
+    if (outage_s == 0 || strncmp(shrink->report->what, EXCLUSIVE, strlen(EXCLUSIVE)) != 0) {
+        return false;
+    }
+    keep_set_up(shrink);
+    text_init(&line, room, sizeof(room));
+    text_format(&line, "at 2s isolate holder for %us", outage_s + MARGIN_S);
+    add_line(shrink, &line);
+    text_format(&line, "run %us", outage_s + 2 * MARGIN_S);
+    add_line(shrink, &line);
+    return shrink->spare.count < shrink->text.count && shrink_try(shrink, &shrink->spare);
 }

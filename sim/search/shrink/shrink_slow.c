@@ -143,9 +143,9 @@ static struct unit sequence_at(struct shrink *shrink, uint32_t at)
 
 static bool is_optional_setting(const struct scn_line *line)
 {
-    return line->kind == SCN_LINK || line->kind == SCN_DISK || line->kind == SCN_CLOCK ||
-           line->kind == SCN_FUZZ || line->kind == SCN_BUGGIFY || line->kind == SCN_TWIN ||
-           line->kind == SCN_BYZ || line->kind == SCN_ROUND;
+    return line->kind == SCN_LINK || (line->kind == SCN_DISK && !shrink_names_file_system(line)) ||
+           line->kind == SCN_CLOCK || line->kind == SCN_FUZZ || line->kind == SCN_BUGGIFY ||
+           line->kind == SCN_TWIN || line->kind == SCN_BYZ || line->kind == SCN_ROUND;
 }
 
 static void list_units(struct step *step)
@@ -394,7 +394,7 @@ void shrink_slow(struct shrink *shrink)
     struct step step = {.shrink = shrink};
 
     shrink_length(shrink);
-    if (shrink_restart(shrink)) {
+    if (shrink_restart(shrink) || shrink_isolated_holder(shrink)) {
         remove_idle(shrink, false);
     }
     if (shrink_lost_write(shrink)) { /* its final reads must stay, or it would fail less often */
