@@ -66,8 +66,8 @@ def sequences():
 def random_losses():
     """A power loss after random calls keeps everything if asked to, and always leaves a tree that can be mounted."""
     execute('cc', '-O1', '-o', 'file_calls', HERE / 'file_calls.c')
-    for seed in range(1, 41 if LONG else 3):
-        rules, words = ('linux', 'posix')[seed % 2], f'{seed * 50} 50 links'
+    for seed in range(1, 41 if LONG else 5):
+        rules, words = ('ext4', 'posix', 'btrfs', 'xfs')[seed % 4], f'{seed * 50} 50 links'
         command = f'./file_calls {{data}} {words}'
         ran, kept = starts(play(f'disk c1 sync=1us rules={rules}\n' + steps(KEEP), command, *DETAILS))
         same('with disk=keep', trees(ran), kept, words)
@@ -75,7 +75,7 @@ def random_losses():
                       '--seed', seed)
         ran, lost, again = starts(output)
         same('after a second power loss', lost, again, words)
-        check(rules == 'linux' or lost != trees(ran), 'nothing was lost')
+        check(rules != 'posix' or lost != trees(ran), 'nothing was lost')
 
 
 # ---- small experiments ----
@@ -123,7 +123,7 @@ def results(*args, **options):
 
 FDATASYNC = 'put("a", "x"); rename("a", "b"); chmod("b", 0o600); sync("b", call=os.fdatasync)'
 # The durable state, the calls before the power loss, and what is left: at least, at least with POSIX, at most.
-# Each least state was seen on ext4, XFS or Btrfs, in a copy of a mounted image.
+# Release 0.7 mixes the least states, each of which was seen on ext4, XFS or Btrfs, in a copy of a mounted image.
 LOSSES = {
     'new file': ('', 'save("a", "x")', 'a=x', '', 'a=x'),
     'new file in a new folder': ('', 'mkdir("d"); save("d/a", "x"); sync("d")', 'd/ d/a=x', '', 'd/ d/a=x'),
@@ -158,8 +158,8 @@ LOSSES = {
 }
 
 
-def after_loss(names, *lines, **options):
-    code = f'''experiments = {({name: LOSSES[name][:2] for name in names})!r}
+def after_loss(table, *lines, **options):
+    code = f'''experiments = {({name: row[:2] for name, row in table.items()})!r}
 def each(action):
     for name in experiments:
         os.chdir(f'{{data}}/{{name}}')
@@ -179,13 +179,59 @@ else:
 def power_losses():
     late = 'at 40s\n'
     for what, column, found in (
-            ('at least', 2, after_loss(LOSSES, POWER)),
-            ('a kill before it', 2, after_loss(LOSSES, KILL, POWER)),
+            ('at least', 2, after_loss(LOSSES, POWER, words=('--release', '0.7'))),
+            ('a kill before it', 2, after_loss(LOSSES, KILL, POWER, words=('--release', '0.7'))),
             ('POSIX', 3, after_loss(LOSSES, POWER, setup='disk rules=posix\n' + late)),
             ('at most', 4, after_loss(LOSSES, KEEP)),
             ('write-back', 4, after_loss(LOSSES, POWER, setup=late))):
         for name, row in LOSSES.items():
             expect(f'{what}: {name}', found[name], row[column])
+
+
+# The durable state, the calls, and what ext4, XFS and Btrfs leave at least.
+DIFFERENCES = {
+    'fdatasync of an overwrite': ('put("a", "o")', FDATASYNC, 'a=x', 'b=x:600', 'b=x:600'),
+    'append to another file': ('put("a"); put("log")', 'rename("a", "b"); save("log", "x")',
+                               'b= log=x', 'b= log=x', 'a= log=x'),
+    'truncation of another file': ('put("a", "old")', 'os.truncate("a", 1); save("b")', 'a=o b=', 'a=o b=', 'a=old b='),
+    'only the new folder': ('mkdir("d"); put("a")', 'rename("a", "d/a"); sync("d")',
+                            'd/ d/a=', 'd/ d/a=', 'a= d/ d/a='),
+    'written zeros': ('put("a"); put("log", chr(0) * 5000)', 'rename("a", "b"); put("log", "x"); '
+                      'sync("log", call=os.fdatasync)', *['a= log=x' + '0' * 4999] * 3),
+}
+
+
+def file_systems():
+    found = after_loss(LOSSES, POWER)
+    expect('where Btrfs differs from the mixed rules', [name for name in LOSSES if found[name] != LOSSES[name][2]],
+           ['fdatasync of an overwrite', 'name that returns'])
+    states = set()
+    for column, rules in enumerate(('ext4', 'xfs', 'btrfs'), 2):
+        for name, row in DIFFERENCES.items():
+            left = after_loss({name: row}, POWER, setup=f'disk rules={rules}\n')[name]
+            expect(f'{rules}: {name}', left[:40], row[column][:40])
+        command = ("sh -c 'cd {data}; echo found $(ls; cat log 2>&-); rm -f ./*; echo x >log; : >a; sync; "
+                   "mv a b; : >log; read line'")
+        output = play(f'disk c1 rules={rules} keep=45%\n' + steps(*[POWER] * 15), command, *DETAILS, '--seed', column)
+        states.update(printed(output)[1:])
+    expect('a rename before a truncation', states, {'found a log x', 'found b log x', 'found b log'})
+    Path('lost.scn').write_text('cluster programs nodes=1\nat 1s crash n1 disk=lose-unsynced for 1ms\n'
+                                'within 1s expect printed n1 "kept"\n')
+    words = 'run', 'lost.scn', '--program', "node=sh -c 'cat {data}/a; echo kept >{data}/a; read line'"
+    expect('the file systems in the reports',
+           {re.search(r'on the disk: a vanished \(rules=(\w+)', sim(*words, '--seed', seed, code=1))[1]
+            for seed in range(1, 13)}, {'ext4', 'xfs', 'btrfs'})
+    expect_text('an old file', sim(*words, '--release', '0.7', code=1), 'mixed rules of 0.7')
+
+
+def chosen_file_system():
+    """A shrunk finding keeps it, although the bug occurs on the others too."""
+    execute('cc', '-static', '-w', '-o', 'store', HERE / 'two_bugs.c')
+    Path('base.scn').write_text('cluster programs nodes=1 service=kv\ndisk rules=xfs\n')
+    output = sim('fuzz', 'base.scn', '--program', 'node=./store {data} no-sync', '--program', 'client=./store',
+                 '--profile', 'crash', '--findings', 1, '--jobs', 1, '--plain', '--save', 'found', code=1)
+    expect_text('the report', output, r'\(rules=xfs\)')
+    expect_text('the file', Path(re.search(r'saved: (\S+)', output)[1]).read_text(), 'disk +rules=xfs')
 
 
 def order_of_losses():
@@ -395,4 +441,5 @@ def rename_without_fsync():
 
 
 main([sequences, random_losses, power_losses, order_of_losses, failed_fsyncs, full_disk, status, bypasses, limits,
-      mappings, links, torn_lengths, lost_pages, writes_without_waiting, retried_fsync, rename_without_fsync])
+      mappings, links, torn_lengths, lost_pages, writes_without_waiting, retried_fsync, rename_without_fsync,
+      file_systems, chosen_file_system])
