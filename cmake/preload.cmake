@@ -8,7 +8,7 @@ if(CMAKE_SCRIPT_MODE_FILE)
 endif()
 
 set(preload_header ${CMAKE_CURRENT_BINARY_DIR}/include/sim/programs/locks_library.h)
-set(preload_source ${CMAKE_SOURCE_DIR}/sim/programs/preload/locks.c ${CMAKE_SOURCE_DIR}/sim/programs/preload/random_device.c)
+file(GLOB preload_source CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/sim/programs/preload/*.c)
 add_custom_command(OUTPUT ${preload_header}
   COMMAND ${CMAKE_C_COMPILER} -O2 -Wall -Wextra -shared -fPIC -nostdlib -fno-stack-protector -fno-strict-aliasing -s
           -Wl,-z,noseparate-code,-z,norelro -I${CMAKE_SOURCE_DIR} -o locks.so ${preload_source}

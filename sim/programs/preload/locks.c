@@ -5,9 +5,9 @@
  *
  * It is linked without libc, so that its symbols have no versions and fit any program. */
 #define _GNU_SOURCE
+#include "sim/programs/preload/lookup.h"
 #include "sim/programs/tracer/shared.h"
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <pthread.h>
 #include <sys/auxv.h>
@@ -33,15 +33,16 @@ static void count(void)
 }
 
 /* The next definition may be that of a sanitizer. Other libraries take locks before the constructor
- * of this one would run, so it is looked up at the first use. */
-#define NEXT(name, lock)                               \
-    __extension__({                                    \
-        static __typeof__(name) *next;                 \
-                                                       \
-        if (next == NULL) {                            \
-            *(void **)&next = dlsym(RTLD_NEXT, #name); \
-        }                                              \
-        next(lock);                                    \
+ * of this one would run, so it is looked up at the first use. There may be none
+ * before glibc 2.34, as long as the program has no threads. */
+#define NEXT(name, lock)                          \
+    __extension__({                               \
+        static __typeof__(name) *next;            \
+                                                  \
+        if (next == NULL) {                       \
+            *(void **)&next = lookup_next(#name); \
+        }                                         \
+        next == NULL ? 0 : next(lock);            \
     })
 
 static int counted(int result)
