@@ -98,7 +98,7 @@ def named_causes():
             ('open("app.pid", "w")', 'write access to /.*/app.pid.*{data}'),
             ('os.makedirs("/var/lib/app/a")', 'write access to /var/lib/app,'),
             ('open("/var/run/app/pid", "w")', 'the file /var/run/app/pid,.*create that folder'),
-            ('socket.socket(socket.AF_INET6)', 'IPv6.*0.0.0.0'),
+            ('socket.socket(socket.AF_INET6).bind(("::1", 80))', 'IPv6.*0.0.0.0'),
             ('libc.syscall(425, 0, 0); libc.perror(b"ring"); os.abort()', 'the system call io_uring_setup'),
             ('try: open("/proc/net/arp")\nexcept OSError as e: print("error:", e); input()', 'the file /proc/net/arp')):
         expect_text(text, play(DONE, program(text), code=2), 'INVALID .*c1 uses ' + cause)

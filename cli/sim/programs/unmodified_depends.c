@@ -2,6 +2,7 @@
  * next to NAME.scn, and reports what has changed since. Nothing in that file is ever executed. */
 #include "cli/sim/programs/unmodified.h"
 
+#include "base/ensure.h"
 #include "base/hash.h"
 #include "base/strings.h"
 #include "command/command.h"
@@ -15,6 +16,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -26,6 +28,8 @@
 #define SHOWN_MAX  8u
 #define FACT_BYTES 4200u
 #define LINE_BYTES (FACT_BYTES + 40u)
+
+#define EXAMINED_BYTES_MAX (4 << 20) /* of a larger file, only the size counts */
 
 #define RDRAND_LINE "rdrand visible"
 
@@ -54,10 +58,10 @@ static const struct {
     FACT_MAP(X)
 #undef X
 };
-static struct {
-    char **paths;
-    size_t count;
-} opened;
+static struct paths {
+    char **at;
+    size_t count, room;
+} opened, examined;
 
 static bool path_of(const struct scenario *scenario, const char *ending, char path[PATH_MAX])
 {
@@ -164,8 +168,7 @@ static void commands_line(char line[FACT_BYTES])
     snprintf(line, FACT_BYTES, "commands %016llx", sum);
 }
 
-/* Of the names in a folder, in the order in which a program gets them. */
-static bool folder_hash(const char *path, uint64_t *hash)
+static bool folder_hash(const char *path, bool ordered, uint64_t *hash)
 {
     DIR *folder = opendir(path);
 
@@ -174,28 +177,74 @@ static bool folder_hash(const char *path, uint64_t *hash)
         return false;
     }
     for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
-        *hash = hash_bytes(span_text(entry->d_name), *hash);
+        const struct span name = span_text(entry->d_name);
+
+        *hash = ordered ? hash_bytes(name, *hash) : *hash + hash_bytes(name, 0);
     }
     return closedir(folder) == 0;
 }
 
+/* The content stands for the time of modification, which every copy of a project changes. */
+static bool status_hash(const char *path, uint64_t *hash)
+{
+    struct stat status;
+
+    if (stat(path, &status) != 0) {
+        return false;
+    }
+    if (status.st_size > EXAMINED_BYTES_MAX || !file_hash(path, hash)) {
+        *hash = S_ISREG(status.st_mode) ? (uint64_t)status.st_size : 0;
+    }
+    *hash = hash_u64(*hash, status.st_mode & (S_IFMT | S_IXUSR));
+    return true;
+}
+
 /* ---- saving ---- */
 
-/* The tracer replaces the two files in /etc. */
-static void note_path(const char *path)
+static void paths_sort(struct paths *paths)
 {
-    char **paths;
+    size_t left = 0;
 
-    if (strchr(path, '\n') != NULL || strcmp(path, "/etc/hosts") == 0 ||
-        strcmp(path, "/etc/nsswitch.conf") == 0) {
+    if (paths->count > 0) {
+        qsort(paths->at, paths->count, sizeof(*paths->at), name_order);
+    }
+    for (size_t i = 0; i < paths->count; i++) {
+        if (left > 0 && strcmp(paths->at[i], paths->at[left - 1]) == 0) {
+            free(paths->at[i]);
+        } else {
+            paths->at[left++] = paths->at[i];
+        }
+    }
+    paths->count = left;
+}
+
+static void paths_add(struct paths *paths, const char *path)
+{
+#ifdef __x86_64__
+    if (strchr(path, '\n') != NULL || tracer_replaces(path)) {
         return;
     }
-    paths = realloc(opened.paths, (opened.count + 1) * sizeof(*paths));
-    if (paths != NULL) {
-        opened.paths = paths;
-        paths[opened.count] = strdup(path);
-        opened.count += paths[opened.count] == NULL ? 0 : 1;
+#endif
+    if (paths->count == paths->room) {
+        paths_sort(paths);
+        paths->room = 2 * paths->count + 64;
+        paths->at = realloc(paths->at, paths->room * sizeof(*paths->at));
+        ENSURE(paths->at != NULL);
     }
+    paths->at[paths->count] = strdup(path);
+    paths->count += paths->at[paths->count] == NULL ? 0 : 1;
+}
+
+static void paths_clear(struct paths *paths)
+{
+    while (paths->count > 0) {
+        free(paths->at[--paths->count]);
+    }
+}
+
+static void note_path(const char *path)
+{
+    paths_add(&opened, path);
 }
 
 /* Each program has folders of its own in these places. */
@@ -203,24 +252,35 @@ static bool is_private(const char *path)
 {
     const struct span top = span_make(path, 1 + strcspn(path + 1, "/"));
 
-    return span_is(top, "/tmp") || span_is(top, "/dev") || span_is(top, "/proc");
+    return span_is(top, "/tmp") || span_is(top, "/dev") || span_is(top, "/proc") ||
+           span_is(top, "/run");
+}
+
+static bool is_below(const char *path, const char *folder)
+{
+    return strncmp(path, folder, strlen(folder)) == 0 && path[strlen(folder)] == '/';
 }
 
 /* Paths below the working directory are relative, so that a project can be moved. Its own listing
  * is left out, because saving a finding changes it. */
-static void print_path(FILE *out, const char *folder, const char *path)
+static void print_path(FILE *out, const char *folder, const char *path, bool was_opened)
 {
     const size_t len = strlen(folder);
-    const bool below = len > 1 && strncmp(path, folder, len) == 0 && path[len] == '/';
+    const bool below = len > 1 && is_below(path, folder);
     const char *shown = below ? path + len + 1 : path;
+    struct stat status;
+    const bool is_file =
+        stat(path, &status) == 0 && S_ISREG(status.st_mode) && !is_below(path, "/dev");
     uint64_t hash;
 
-    if (file_hash(path, &hash)) {
+    if (was_opened && file_hash(path, &hash)) {
         fprintf(out, "file %016llx %s\n", (unsigned long long)hash, shown);
-    } else if (strcmp(path, folder) == 0 || (!below && is_private(path))) {
+    } else if (strcmp(path, folder) == 0 || (!was_opened && is_below(folder, path)) ||
+               (!below && is_private(path) && !is_file)) {
         return;
-    } else if (folder_hash(path, &hash)) {
-        fprintf(out, "list %016llx %s\n", (unsigned long long)hash, shown);
+    } else if (was_opened ? folder_hash(path, false, &hash) : status_hash(path, &hash)) {
+        fprintf(out, "%s %016llx %s\n", was_opened ? "names" : "status", (unsigned long long)hash,
+                shown);
     } else if (access(path, F_OK) != 0) {
         fprintf(out, "absent %s\n", shown);
     }
@@ -240,23 +300,33 @@ static void print_files(FILE *out)
             note_path(path);
         }
     }
-    if (opened.count > 0) {
-        qsort(opened.paths, opened.count, sizeof(*opened.paths), name_order);
-    }
+    paths_sort(&opened);
+    paths_sort(&examined);
     for (size_t i = 0; i < opened.count; i++) {
-        if (i == 0 || strcmp(opened.paths[i], opened.paths[i - 1]) != 0) {
-            print_path(out, folder, opened.paths[i]);
+        print_path(out, folder, opened.at[i], true);
+    }
+    for (size_t i = 0; i < examined.count && opened.count > 0; i++) {
+        if (bsearch(&examined.at[i], opened.at, opened.count, sizeof(*opened.at), name_order) ==
+            NULL) {
+            print_path(out, folder, examined.at[i], false);
         }
     }
-    while (opened.count > 0) {
-        free(opened.paths[--opened.count]);
-    }
+    paths_clear(&opened);
+    paths_clear(&examined);
 }
+
+#ifdef __x86_64__
+static void note_examined(const char *path)
+{
+    paths_add(&examined, path);
+}
+#endif
 
 void unmodified_watch_inputs(void)
 {
 #ifdef __x86_64__
     kernel_reads = note_path;
+    kernel_examines = note_examined;
 #endif
 }
 
@@ -266,6 +336,7 @@ void unmodified_print_inputs(FILE *out)
 
 #ifdef __x86_64__
     kernel_reads = NULL;
+    kernel_examines = NULL;
 #endif
     commands_line(value);
     fprintf(out, "%s\n", value);
@@ -328,12 +399,37 @@ void unmodified_save_depends(const struct scenario *scenario, uint64_t seed, boo
 
 /* ---- comparing ---- */
 
+/* "KIND HASH PATH". Earlier releases have `list` instead of `names`, with the host's order. */
+static void compare_hash(const char *line, struct text *why)
+{
+    const struct span kind = span_make(line, strcspn(line, " "));
+    const char *path;
+    uint64_t saved;
+    uint64_t hash;
+    bool exists;
+
+    if (strlen(line) <= kind.len + 18 || unmodified_programs.given->count == 0 ||
+        text_parse_hex(span_make(line + kind.len + 1, 16), &saved) != ERR_OK) {
+        return;
+    }
+    path = line + kind.len + 18;
+    if (span_is(kind, "file") || span_is(kind, "status")) {
+        exists = span_is(kind, "file") ? file_hash(path, &hash) : status_hash(path, &hash);
+    } else if (span_is(kind, "names") || span_is(kind, "list")) {
+        exists = folder_hash(path, span_is(kind, "list"), &hash);
+    } else {
+        return;
+    }
+    if (!exists || hash != saved) {
+        text_quoted(why, span_text(path));
+        text_str(why, exists ? " has changed" : " is missing");
+    }
+}
+
 /* Describe how a line of the file differs from the present; leave `why` empty if it does not. */
 static void compare_line(char *line, struct text *why)
 {
     char value[FACT_BYTES];
-    uint64_t saved;
-    uint64_t hash;
 
     if (strcmp(line, RDRAND_LINE) == 0) {
         text_str(why,
@@ -344,15 +440,7 @@ static void compare_line(char *line, struct text *why)
         text_quoted(why, span_text(line + 7));
         text_str(why, " is new");
     }
-    if ((strncmp(line, "file ", 5) == 0 || strncmp(line, "list ", 5) == 0) && strlen(line) > 22 &&
-        text_parse_hex(span_make(line + 5, 16), &saved) == ERR_OK) {
-        bool exists = (line[0] == 'f' ? file_hash : folder_hash)(line + 22, &hash);
-
-        if (unmodified_programs.given->count > 0 && (!exists || hash != saved)) {
-            text_quoted(why, span_text(line + 22));
-            text_str(why, exists ? " has changed" : " is missing");
-        }
-    }
+    compare_hash(line, why);
     for (uint32_t fact = 0; fact < FACTS; fact++) {
         size_t len = strlen(facts[fact].key);
 

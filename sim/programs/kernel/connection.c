@@ -183,6 +183,7 @@ struct object *connection_accept(struct kernel *kernel, struct object *listener,
 
     ENSURE(listener->socket->state == SOCKET_LISTENS);
     socket->options = listener->socket->options;
+    socket->ipv6 = listener->socket->ipv6;
     socket->keeps_address = listener->socket->keeps_address;
     socket->phase = PHASE_CONNECTED;
     socket->local = local;

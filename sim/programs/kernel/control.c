@@ -73,6 +73,11 @@ void control_report(const struct thread *thread, const struct socket *socket,
                     arrival->sender.process != 0 ? &arrival->sender : &socket->other,
                     sizeof(arrival->sender));
     }
+    if (options->ipv6_packet_info) {
+        const struct in6_pktinfo mapped = {ipv6_map(arrival->to), (unsigned)route.ipi_ifindex};
+
+        control_put(thread, transfer, SOL_IPV6, IPV6_PKTINFO, &mapped, sizeof(mapped));
+    }
     if (options->packet_info) {
         control_put(thread, transfer, SOL_IP, IP_PKTINFO, &route, sizeof(route));
     }

@@ -147,7 +147,8 @@ static bool step(struct dump *dump, struct thread *thread)
     stop = tracee_run(thread->tracee, &thread->call);
     thread->has_call = stop == TRACEE_CALLS;
     thread->now.again = false;
-    dump->over = dump->over || (stop != TRACEE_CALLS && stop != TRACEE_YIELDS) ||
+    dump->over = dump->over ||
+                 (stop != TRACEE_CALLS && stop != TRACEE_YIELDS && stop != TRACEE_SPINS) ||
                  ++dump->stops == STOPS_MAX || ++dump->silent_stops == SILENT_STOPS_MAX;
     return true;
 }

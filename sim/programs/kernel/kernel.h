@@ -23,5 +23,7 @@ const struct tracer *kernel_tracer(const struct kernel *kernel);
 void kernel_put_stacks(struct kernel *kernel, struct bytes *out);
 /* If not NULL, this sees the absolute path of each file of the host that a program may read. */
 extern void (*kernel_reads)(const char *path);
+/* The same for a path that it only examines, with stat, access or readlink. */
+extern void (*kernel_examines)(const char *path);
 
 #endif

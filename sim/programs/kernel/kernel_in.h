@@ -113,6 +113,10 @@ struct process_errors {
         uint64_t since_ns;
     } handler;
 };
+#define LIMITS 16u
+struct limit {
+    uint64_t soft, hard;
+};
 struct process {
     struct list link;
     struct process *parent; /* NULL for the first one, and for orphans */
@@ -123,6 +127,7 @@ struct process {
     int table_end; /* above the highest descriptor that it has had */
     uint64_t start_ns, cpu_ns;
     int nice;
+    struct limit limits[LIMITS];
     struct alarm alarms[ALARMS_MAX];
     uint32_t alarm_end; /* above the highest one that it has used */
     bool stopped;
@@ -177,6 +182,8 @@ struct thread {
     uint32_t incidental_count; /* such calls and lines in a row */
     bool continues;            /* its last stop was for an incidental call */
     bool spins;                /* its last stop was for no call */
+    bool spins_in_vain;        /* on PAUSE, and no other thread has got on since */
+    uint64_t spin_rounds;      /* its turns in that loop */
     bool stalls_at_lock;       /* in this turn */
     bool signalled;            /* a signal may be pending for it */
     struct waited *waited;
@@ -197,6 +204,12 @@ struct thread {
         uint64_t since_ns; /* from which the timeout of a batch counts */
         bool got_rights;   /* Linux has executed a call that installs descriptors */
     } now;
+};
+
+/* The folder that was listed last (listings.c). */
+struct folder_listing {
+    uint64_t device, inode;
+    struct bytes entries, names;
 };
 
 struct kernel {
@@ -228,6 +241,7 @@ struct kernel {
     uint32_t socket_names;   /* how many it has chosen for Unix and netlink sockets */
     bool dials_again;        /* a local connect may be waiting for a full backlog */
     struct bytes scratch;
+    struct folder_listing listing;
     struct rand entropy, schedule, stalling;
     uint64_t switch_one_in, lock_switch_one_in;
     struct program_stalls stalls;
@@ -245,6 +259,7 @@ struct kernel {
     bool has_refused;    /* the call that is being handled */
     bool has_locks;
     bool has_doomed;
+    bool has_spinners;
     bool frozen;   /* its clocks stand still */
     bool changed;  /* an object may have become ready */
     bool executed; /* the first execve has succeeded */
@@ -344,6 +359,11 @@ static inline int64_t thread_put(const struct thread *thread, uint64_t at, const
 bool incidental_call(struct thread *thread);
 /* Is one more such step free, for example a further line in one write? */
 bool incidental_spend(struct thread *thread);
+
+/* ---- spinning.c ---- */
+/* After each run of a thread: it has got on, or it is still in the same loop on PAUSE. */
+void spinning_end(struct thread *thread);
+void spinning_continue(struct thread *thread);
 
 /* ---- stalls.c ---- */
 void stalls_reset(struct kernel *kernel, uint64_t seed);
@@ -460,6 +480,9 @@ void timers_forget(const struct thread *thread);
 
 /* ---- machine.c ---- */
 const uint8_t *machine_noise(struct kernel *kernel, size_t len);
+
+/* ---- limits.c ---- */
+void limits_begin(struct limit limits[LIMITS]);
 
 /* ---- aio.c ---- */
 /* The fsync with this tag has ended. */

@@ -205,7 +205,7 @@ HANDLER(socketpair)
         return -EINVAL;
     }
     if (domain != AF_UNIX) {
-        return domain == AF_INET ? -EOPNOTSUPP : -EAFNOSUPPORT;
+        return domain == AF_INET || domain == AF_INET6 ? -EOPNOTSUPP : -EAFNOSUPPORT;
     }
     if (type == 0 || type == SOCK_RDM || type > SOCK_SEQPACKET) {
         return -ESOCKTNOSUPPORT;

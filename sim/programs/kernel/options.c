@@ -39,6 +39,9 @@ static const struct option modelled[] = {
     {SOL_IP, IP_RECVTOS, AT(receive_tos)},
     {SOL_IP, IP_RECVTTL, AT(receive_ttl)},
     {SOL_IP, IP_TOS, 0, INT_MIN, INT_MAX, AT(tos)},
+    {SOL_IPV6, IPV6_V6ONLY, AT(ipv6_only)},
+    {SOL_IPV6, IPV6_FREEBIND, AT(free_bind)},
+    {SOL_IPV6, IPV6_RECVPKTINFO, AT(ipv6_packet_info)},
     {SOL_TCP, TCP_KEEPIDLE, 7200, 1, 32767, AT(keep_idle_s)},
     {SOL_TCP, TCP_KEEPINTVL, 75, 1, 32767, AT(keep_interval_s)},
     {SOL_TCP, TCP_KEEPCNT, 9, 1, 127, AT(keep_count)},
@@ -90,6 +93,16 @@ static const struct option harmless[] = {
     FLAG(SOL_IP, IP_MULTICAST_LOOP, 1),
     FLAG(SOL_IP, IP_MULTICAST_ALL, 1),
     NUMBER(SOL_IP, IP_MULTICAST_TTL, 1, -1, 255),
+    /* They concern packets of IPv6, which are never sent. */
+    NUMBER(SOL_IPV6, IPV6_TCLASS, 0, -1, 255),
+    NUMBER(SOL_IPV6, IPV6_UNICAST_HOPS, 64, -1, 255),
+    NUMBER(SOL_IPV6, IPV6_MULTICAST_HOPS, 1, -1, 255),
+    NUMBER(SOL_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_WANT, 0, IPV6_PMTUDISC_OMIT),
+    FLAG(SOL_IPV6, IPV6_MULTICAST_LOOP, 1),
+    FLAG(SOL_IPV6, IPV6_DONTFRAG, 0),
+    FLAG(SOL_IPV6, IPV6_RECVERR, 0),
+    FLAG(SOL_IPV6, IPV6_RECVTCLASS, 0),
+    FLAG(SOL_IPV6, IPV6_RECVHOPLIMIT, 0),
 };
 #undef FLAG
 #undef NUMBER
@@ -169,6 +182,9 @@ static int64_t option_lacks(struct thread *thread, const struct request *request
         return unsupported_probe(thread, ENOPROTOOPT, SIM_REFUSED_OPTION "UDP_SEGMENT",
                                  "kernels before 4.18 lack it too");
     }
+    if (request->level == SOL_IPV6) {
+        return ipv6_refuse(thread, ENOPROTOOPT);
+    }
     if (request->level == SOL_TCP && request->name == TCP_INQ) { /* gRPC */
         return unsupported_probe(thread, ENOPROTOOPT, SIM_REFUSED_OPTION "TCP_INQ",
                                  "kernels before 4.18 lack it too");
@@ -189,6 +205,7 @@ static int64_t option_lacks(struct thread *thread, const struct request *request
 static bool option_level_fits(const struct object *object, int level)
 {
     return level == SOL_SOCKET || (level == SOL_IP && object->socket->domain == AF_INET) ||
+           (level == SOL_IPV6 && object->socket->ipv6) ||
            (level == SOL_TCP && object->kind == OBJECT_SOCKET) ||
            (level == IPPROTO_UDP && object->socket->domain == AF_INET &&
             object->socket->type == SOCK_DGRAM);
@@ -305,7 +322,8 @@ HANDLER(setsockopt)
     if (!option_level_fits(object, request.level)) {
         return object->socket->domain == AF_INET ? -ENOPROTOOPT : -EOPNOTSUPP;
     }
-    if (len < least_len) {
+    if (len < least_len ||
+        (request.level == SOL_IPV6 && request.name == IPV6_V6ONLY && object->socket->has_port)) {
         return -EINVAL;
     }
     memset(&request.value, 0, sizeof(request.value));
@@ -369,7 +387,7 @@ static int64_t option_get_socket(struct thread *thread, struct object *object,
     case SO_TYPE:
         return option_give(request, socket->type);
     case SO_DOMAIN:
-        return option_give(request, socket->domain);
+        return option_give(request, socket->ipv6 ? AF_INET6 : socket->domain);
     case SO_PROTOCOL:
         if (socket->domain != AF_INET) {
             return option_give(request, 0);

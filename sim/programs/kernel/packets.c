@@ -273,6 +273,7 @@ int64_t packets_receive(struct thread *thread, struct object *object, struct tra
     }
     result = (int64_t)(!stream && (transfer->flags & MSG_TRUNC) != 0 ? last->len : len);
     transfer->address = last->arrival.from;
+    ipv6_show(socket, &transfer->address);
     transfer->found_flags = !stream && len < last->len ? MSG_TRUNC : 0;
     control_report(thread, socket, &last->arrival, transfer);
     if (last->rights != NULL) {

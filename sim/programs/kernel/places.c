@@ -238,10 +238,15 @@ static bool is_surely_outside_proc(struct thread *thread, struct path path)
     return found >= 0 ? close(found) == 0 : errno == ENOENT;
 }
 
+/* Every call that only examines a path comes here. */
 bool place_find_in_proc(struct thread *thread, struct path path, struct place *place)
 {
     struct walk walk;
 
+    if (kernel_examines != NULL && paths_resolve(thread, path.folder, path.at, place->path) == 0 &&
+        place->path[0] != 0 && !proc_contains(place->path)) {
+        kernel_examines(place->path);
+    }
     walk.thread = thread;
     walk.path = place->path;
     place->given = path;

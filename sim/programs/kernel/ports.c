@@ -8,7 +8,7 @@
 /* What matters of the socket, or the remnant of one, that has a port. */
 struct owner {
     in_addr_t address;
-    bool reuse_address, reuse_port, listens;
+    bool reuse_address, reuse_port, listens, ipv6;
 };
 
 static bool same_address(struct sockaddr_in one, struct sockaddr_in other)
@@ -22,6 +22,10 @@ static bool owner_conflicts(const struct socket *socket, struct owner owner, boo
     const in_addr_t address = socket->local.sin_addr.s_addr;
 
     if (address != owner.address && address != INADDR_ANY && owner.address != INADDR_ANY) {
+        return false;
+    }
+    if ((address == IPV6_ONLY_ADDRESS && !owner.ipv6) ||
+        (owner.address == IPV6_ONLY_ADDRESS && !socket->ipv6)) {
         return false;
     }
     if (may_share && socket->options.reuse_address && owner.reuse_address && !owner.listens) {
@@ -45,7 +49,8 @@ static bool port_conflicts(const struct kernel *kernel, const struct socket *soc
                             (struct owner){.address = other->local.sin_addr.s_addr,
                                            .reuse_address = other->options.reuse_address,
                                            .reuse_port = other->options.reuse_port,
-                                           .listens = other->state == SOCKET_LISTENS},
+                                           .listens = other->state == SOCKET_LISTENS,
+                                           .ipv6 = other->ipv6},
                             may_share)) {
             return true;
         }

@@ -76,8 +76,8 @@ static inline const char *proc_path(const struct object *object)
     return (const char *)object->in.at;
 }
 
-/* ---- proc_network.c, proc_mounts.c ---- */
+/* ---- proc_network.c, proc_mounts.c, limits.c ---- */
 proc_writer proc_write_tcp, proc_write_udp, proc_write_unix, proc_write_hardware_address;
-proc_writer proc_write_mounts, proc_write_mountinfo;
+proc_writer proc_write_mounts, proc_write_mountinfo, proc_write_limits;
 
 #endif

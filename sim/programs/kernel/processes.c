@@ -21,6 +21,7 @@ struct process *process_make(struct kernel *kernel, struct tracee *tracee)
     process->space = process;
     process->start_ns = kernel->now_ns;
     timers_begin(process);
+    limits_begin(process->limits);
     process->first = thread_make(process, kernel, tracee);
     return process;
 }
@@ -48,6 +49,23 @@ static uint32_t count_tasks(const struct kernel *kernel)
     return count;
 }
 
+/* Source: prctl(2). The signal comes when the creating thread ends, not its process. */
+static void send_death_signals(struct kernel *kernel, const struct process *parent,
+                               const struct thread *thread)
+{
+    for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
+        struct process *child = LIST_ITEM(at, struct process, link);
+
+        if (child->parent != parent || (thread != NULL && child->creator != thread)) {
+            continue;
+        }
+        child->creator = NULL;
+        if (child->death_signal != 0) {
+            signals_send(kernel, child, child->death_signal);
+        }
+    }
+}
+
 /* ---- clone and execve ---- */
 
 static void process_fork(struct thread *thread, struct tracee *tracee, uint64_t flags)
@@ -59,6 +77,7 @@ static void process_fork(struct thread *thread, struct tracee *tracee, uint64_t 
     child->creator = thread;
     child->child_flags = parent->child_flags;
     child->nice = parent->nice;
+    memcpy(child->limits, parent->limits, sizeof(child->limits));
     child->space = (flags & CLONE_VM) != 0 ? parent->space : child;
     for (int i = 0; i < parent->table_end; i++) {
         descriptor_set(thread->kernel, child, i, parent->table[i]);
@@ -134,6 +153,44 @@ static int64_t fail_to_start(struct kernel *kernel, int error)
     return kernel_fail(kernel, room);
 }
 
+static void thread_end_at_exec(struct thread *thread)
+{
+    struct kernel *kernel = thread->kernel;
+
+    for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
+        struct process *child = LIST_ITEM(at, struct process, link);
+
+        if (child->lender == thread) {
+            process_detach(child);
+        }
+    }
+    timers_forget(thread);
+    send_death_signals(kernel, thread->process, thread);
+    thread_drop(thread);
+}
+
+/* The caller of execve becomes the first and only thread of its process. */
+static void thread_take_over(struct thread *thread)
+{
+    struct kernel *kernel = thread->kernel;
+    bool had_others = false;
+
+    thread->process->first = thread;
+    thread->id = 0;
+    for (struct list *at = kernel->threads.next, *next; at != &kernel->threads; at = next) {
+        struct thread *other = LIST_ITEM(at, struct thread, link);
+
+        next = at->next;
+        if (other != thread && other->process == thread->process) {
+            thread_end_at_exec(other);
+            had_others = true;
+        }
+    }
+    if (had_others) {
+        futex_notice(kernel);
+    }
+}
+
 HANDLER(execve)
 {
     struct kernel *kernel = thread->kernel;
@@ -141,10 +198,6 @@ HANDLER(execve)
     char path[PATH_BYTES];
     int64_t result;
 
-    if (thread != process->first || threads_count(kernel, process) > 1) {
-        return unsupported(thread, ENOSYS, "execve in a process with several threads",
-                           "start the other program directly, or as a child");
-    }
     if (kernel_reads != NULL && !kernel->executed) {
         kernel_reads(kernel->setup->path);
     } else if (kernel_reads != NULL && paths_resolve(thread, AT_FDCWD, arg(thread, 0), path) == 0) {
@@ -155,6 +208,7 @@ HANDLER(execve)
         return kernel->executed ? result : fail_to_start(kernel, (int)-result);
     }
     kernel->executed = true;
+    thread_take_over(thread);
     thread->clear_at = 0;
     process->child_flags = 0;
     timers_exec(process);
@@ -205,23 +259,6 @@ void process_doom(struct kernel *kernel, struct process *process)
 {
     process->doomed = true;
     kernel->has_doomed = true;
-}
-
-/* Source: prctl(2). The signal comes when the creating thread ends, not its process. */
-static void send_death_signals(struct kernel *kernel, const struct process *parent,
-                               const struct thread *thread)
-{
-    for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
-        struct process *child = LIST_ITEM(at, struct process, link);
-
-        if (child->parent != parent || (thread != NULL && child->creator != thread)) {
-            continue;
-        }
-        child->creator = NULL;
-        if (child->death_signal != 0) {
-            signals_send(kernel, child, child->death_signal);
-        }
-    }
 }
 
 /* Its children pass to the nearest ancestor that has asked for them, or else to init. */

@@ -12,6 +12,7 @@
 
 #define TIMER_SLACK_NS 50000u /* Linux ends a timeout up to this much later */
 #define BUSY_STOPS_MAX 1000000u
+#define NEW_SPIN_STOPS 200u /* take as much real time as it does to notice a spin */
 /* A thread that only polls is slowed down, until one round of its loop takes a millisecond. */
 #define POLLS_FREE         64u
 #define POLLS_PER_DOUBLING 32u
@@ -322,6 +323,23 @@ static bool thread_answer(struct thread *thread)
     return thread_can_run(thread);
 }
 
+/* A thread that spins gives way as if it had called sched_yield. */
+static void thread_note_spin(struct thread *thread, bool spins)
+{
+    const bool again = spins && thread->call.number != 0;
+
+    if (again) {
+        spinning_continue(thread);
+    } else {
+        spinning_end(thread);
+    }
+    if (spins) {
+        thread->kernel->current = NULL;
+        thread->kernel->busy_stops += again ? 0 : NEW_SPIN_STOPS;
+        thread_count_poll(thread, again);
+    }
+}
+
 /* Returns true if the thread has stopped at an incidental call. Otherwise it may be gone. */
 static bool thread_run(struct thread *thread)
 {
@@ -345,6 +363,7 @@ static bool thread_run(struct thread *thread)
     }
     thread_spend(thread, kernel->now_ns - start_ns);
     crashes_notice(thread);
+    thread_note_spin(thread, stop == TRACEE_SPINS);
     if (tracee_has_run_long(thread->tracee) && kernel->threads.next != kernel->threads.prev) {
         (void)unsupported_probe(thread, 0, "a switch of threads during a long computation",
                                 "threads switch only at system calls, as on an infinitely fast "

@@ -6,6 +6,7 @@
  *     packets.c               the input of other sockets, and the descriptors that it carries
  *     control.c, batches.c    control messages; sendmmsg and recvmmsg
  *     local.c, udp.c          Unix sockets and UDP; interfaces.c has netlink
+ *     ipv6.c                  the addresses of AF_INET6 sockets
  *     network.c               addresses, and the connections that cross the simulated network */
 #ifndef SIM_PROGRAMS_KERNEL_SOCKET_H
 #define SIM_PROGRAMS_KERNEL_SOCKET_H
@@ -40,13 +41,14 @@ enum socket_wire {
     WIRE_PROBE /* to a check of the simulator (PROGRAM_ASK_DIAL) */
 };
 
-#define SOCKET_HARMLESS_MAX 32u
+#define SOCKET_HARMLESS_MAX 36u
 /* An accepted socket inherits these from its listener. */
 struct socket_options {
     int reuse_address, reuse_port;
     int keepalive, keep_idle_s, keep_interval_s, keep_count;
     int user_timeout_ms, syn_retries, free_bind, tos;
     int packet_info, receive_tos, receive_ttl, timestamp, timestamp_ns, pass_credentials;
+    int ipv6_only, ipv6_packet_info;
     int receive_low_bytes;
     int send_bytes, receive_bytes; /* 0: the kernel sizes the buffer */
     int lingers, linger_s;
@@ -61,6 +63,7 @@ struct address {
     union {
         struct sockaddr_un local;
         struct sockaddr_in inet;
+        struct sockaddr_in6 inet6;
         uint32_t netlink[3]; /* the family, the port and the groups */
     };
 };
@@ -82,6 +85,7 @@ struct socket {
     enum socket_phase phase;
     enum socket_wire wire;
     int domain, type;
+    bool ipv6; /* the program has asked for AF_INET6, but `domain` is AF_INET */
     struct sockaddr_in local, remote;
     bool has_port;                  /* getsockname still shows a port that has been given up */
     bool keeps_port, keeps_address; /* bind has named it, so it outlasts a connection */
@@ -119,6 +123,18 @@ int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t le
 /* Returns 0 or -errno. A longer address than any family has is cut. */
 int64_t socket_get_address(const struct thread *thread, uint64_t at, uint32_t len,
                            struct address *address);
+
+/* ---- ipv6.c ---- */
+/* It stands for [::] with IPV6_V6ONLY. No packet from another host reaches it. */
+#define IPV6_ONLY_ADDRESS htonl(0x7ffffffe)
+int64_t ipv6_refuse(struct thread *thread, int error);
+struct in6_addr ipv6_map(struct in_addr address);
+struct in_addr ipv6_unmap(struct in6_addr mapped);
+/* Give the address the form that the program expects for this socket. */
+void ipv6_show(const struct socket *socket, struct address *address);
+/* The opposite, for bind and for a destination. Both return 0 or -errno. */
+int64_t ipv6_take_own(struct thread *thread, const struct socket *socket, struct address *address);
+int64_t ipv6_take_peer(struct thread *thread, const struct socket *socket, struct address *address);
 
 /* ---- packets.c ---- */
 /* Append to the socket's input. */

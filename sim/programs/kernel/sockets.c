@@ -60,17 +60,22 @@ int64_t socket_get_address(const struct thread *thread, uint64_t at, uint32_t le
 }
 
 /* The socket and the address of bind or connect. */
-static int64_t socket_find_both(const struct thread *thread, struct object **object,
+static int64_t socket_find_both(struct thread *thread, struct object **object,
                                 struct address *address)
 {
     const uint32_t len = (uint32_t)arg(thread, 2);
-    const int64_t result = socket_find(thread, object);
+    int64_t result = socket_find(thread, object);
 
     if (result != 0) {
         return result;
     }
-    return len < sizeof(sa_family_t) ? -EINVAL
-                                     : socket_get_address(thread, arg(thread, 1), len, address);
+    result = len < sizeof(sa_family_t) ? -EINVAL
+                                       : socket_get_address(thread, arg(thread, 1), len, address);
+    if (result != 0 || !(*object)->socket->ipv6) {
+        return result;
+    }
+    return thread->call.number == SYS_bind ? ipv6_take_own(thread, (*object)->socket, address)
+                                           : ipv6_take_peer(thread, (*object)->socket, address);
 }
 
 static struct address socket_address(const struct socket *socket, bool of_peer)
@@ -81,6 +86,7 @@ static struct address socket_address(const struct socket *socket, bool of_peer)
         address.len = sizeof(address.inet);
         address.inet = of_peer ? socket->remote : socket->local;
         memset(address.inet.sin_zero, 0, sizeof(address.inet.sin_zero));
+        ipv6_show(socket, &address);
     } else if (address.len == 0) {
         address.len = sizeof(sa_family_t);
         address.local.sun_family = AF_UNIX;
@@ -144,11 +150,7 @@ static int64_t socket_lacks_domain(struct thread *thread, int domain)
     struct text what;
 
     if (domain == AF_INET6) {
-        return unsupported_record(
-            thread->kernel, "IPv6",
-            (struct sim_unsupported){.error = EAFNOSUPPORT,
-                                     .advice = "configure an IPv4 address, such as 0.0.0.0",
-                                     .harmless = "many hosts have only IPv4"});
+        return ipv6_refuse(thread, EAFNOSUPPORT);
     }
     if (domain == AF_NETLINK) {
         return unsupported_probe(thread, EAFNOSUPPORT, "a netlink socket that is not for addresses",
@@ -198,7 +200,9 @@ static int64_t socket_check_protocol(struct thread *thread, int domain, int type
 
 HANDLER(socket)
 {
-    const int domain = arg_int(thread, 0);
+    const bool ipv6 =
+        arg_int(thread, 0) == AF_INET6 && !kernel_has_quirk(thread->kernel, QUIRK_NO_IPV6_SOCKETS);
+    const int domain = ipv6 ? AF_INET : arg_int(thread, 0);
     const int type = arg_int(thread, 1) & TYPE_MASK;
     const int flags = arg_int(thread, 1) & ~TYPE_MASK;
     const int protocol = arg_int(thread, 2);
@@ -218,6 +222,7 @@ HANDLER(socket)
         return result;
     }
     object = socket_make(thread->kernel, tcp ? OBJECT_SOCKET : OBJECT_PACKETS, domain, type);
+    object->socket->ipv6 = ipv6;
     object->flags |= flags & O_NONBLOCK;
     return descriptor_open(thread, object, flags);
 }
@@ -291,6 +296,9 @@ HANDLER(listen)
     }
     if (socket->state == SOCKET_LISTENS) {
         return 0;
+    }
+    if (socket->options.ipv6_only) {
+        socket->local.sin_addr.s_addr = IPV6_ONLY_ADDRESS;
     }
     /* Sockets with SO_REUSEADDR can share a port only until one of them listens. */
     result = port_take(thread->kernel, object, socket->has_port ? socket->local.sin_port : 0);

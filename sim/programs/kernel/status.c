@@ -5,7 +5,6 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/proc.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/statfs.h>
@@ -14,10 +13,9 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#define DISK_BLOCKS        (1u << 24)
-#define STATFS_HAS_FLAGS   0x20 /* ST_VALID */
-#define TIME_SECONDS_MAX   (INT64_MAX / NS_PER_SECOND - 1)
-#define ENTRY_HEADER_BYTES offsetof(struct dirent64, d_type)
+#define DISK_BLOCKS      (1u << 24)
+#define STATFS_HAS_FLAGS 0x20 /* ST_VALID */
+#define TIME_SECONDS_MAX (INT64_MAX / NS_PER_SECOND - 1)
 
 /* ---- reading ---- */
 
@@ -79,6 +77,11 @@ static void stat_other(const struct kernel *kernel, struct stat *status)
         status->st_ino = status->st_blksize == BLOCK_BYTES ? status->st_ino : 1; /* /proc */
         status->st_dev = PRIVATE_DEVICE;
         status->st_mtim = (struct timespec){.tv_sec = SIM_WALL_START_MS / 1000};
+    }
+    if (!kernel_has_quirk(kernel,
+                          QUIRK_HOST_SETTINGS)) { /* libraries size their buffers by these */
+        status->st_blksize = BLOCK_BYTES;
+        status->st_size = S_ISDIR(status->st_mode) ? BLOCK_BYTES : status->st_size;
     }
     status->st_atim = status->st_mtim;
     status->st_ctim = status->st_mtim;
@@ -219,43 +222,6 @@ HANDLER(fstatfs)
     const uint64_t status_at = arg(thread, 1);
 
     return statfs_into(thread, file == NULL ? NULL : file->node, status_at);
-}
-
-/* The entries get the numbers that stat reports. Both of their formats begin alike. */
-HANDLER(getdents)
-{
-    struct object *file = descriptor_find(thread, arg_int(thread, 0));
-    const uint64_t entries_at = arg(thread, 1);
-    struct kernel *kernel = thread->kernel;
-    struct dirent64 entry;
-    uint8_t *entries;
-    int64_t len;
-
-    if (file != NULL && file->kind == OBJECT_PROC) {
-        return proc_list(thread, file);
-    }
-    if (file == NULL || file->kind != OBJECT_FILE || !file->node->on_disk) {
-        return CALL_PASSES;
-    }
-    len = tracee_execute(thread->tracee);
-    if (len <= 0) {
-        return len;
-    }
-    entries = kernel_scratch(kernel, (size_t)len);
-    if (!tracee_read(thread->tracee, entries_at, entries, (size_t)len)) {
-        return -EFAULT;
-    }
-    for (int64_t at = 0; at < len; at += entry.d_reclen) {
-        const struct node *node;
-
-        memcpy(&entry, entries + at, ENTRY_HEADER_BYTES);
-        node = volume_find(kernel, kernel->volume->device, entry.d_ino);
-        if (node != NULL && node->on_disk) {
-            memcpy(entries + at, &node->status.number, sizeof(entry.d_ino));
-        }
-    }
-    (void)thread_put(thread, entries_at, entries, (size_t)len);
-    return len;
 }
 
 /* ---- changing ---- */

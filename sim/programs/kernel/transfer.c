@@ -365,6 +365,9 @@ int64_t transfer_answer(struct thread *thread)
     if (transfer.writes && transfer.message.msg_name != NULL && object->kind == OBJECT_PACKETS) {
         result = socket_get_address(thread, (uintptr_t)transfer.message.msg_name,
                                     transfer.message.msg_namelen, &transfer.address);
+        if (result == 0 && object->socket->ipv6) {
+            result = ipv6_take_peer(thread, object->socket, &transfer.address);
+        }
     }
     if (result != 0) {
         return result;

@@ -102,10 +102,16 @@ static int64_t udp_take_control(struct thread *thread, const struct cmsghdr *con
 {
     struct udp_header *header = context;
     struct in_pktinfo route;
+    struct in6_pktinfo mapped;
     uint32_t number = 0;
 
     if (control->cmsg_level == IPPROTO_UDP || control->cmsg_level == SOL_SOCKET) {
         return unsupported(thread, EINVAL, "segmentation offload or pacing for UDP", NO_ADVICE);
+    }
+    if (control->cmsg_level == SOL_IPV6 && control->cmsg_type == IPV6_PKTINFO &&
+        value.len >= sizeof(mapped)) {
+        memcpy(&mapped, value.at, sizeof(mapped));
+        header->from = ipv6_unmap(mapped.ipi6_addr);
     }
     if (control->cmsg_level != SOL_IP) {
         return 0;

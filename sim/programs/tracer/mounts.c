@@ -19,6 +19,16 @@ static const char *const links[][2] = {{"/dev/fd", "/proc/self/fd"},
                                        {"/dev/stdin", "/proc/self/fd/0"},
                                        {"/dev/stdout", "/proc/self/fd/1"},
                                        {"/dev/stderr", "/proc/self/fd/2"}};
+static const struct {
+    const char *path, *text;
+    uint32_t mode;
+} settings[] = {
+    {"/etc/resolv.conf", "nameserver 127.0.0.1\n", 0},
+    {"/etc/host.conf", "", 0},
+    {"/etc/gai.conf", "", 0},
+    {"/etc/timezone", "Etc/UTC\n", 0},
+    {"/etc/localtime", "/usr/share/zoneinfo/Etc/UTC", S_IFLNK},
+};
 
 /* ---- what stays visible in /tmp and /run ---- */
 
@@ -192,6 +202,47 @@ static bool replace(const char *path, const char *own, struct span bytes)
            mount_at(own, path, NULL, MS_BIND, NULL) == 0;
 }
 
+static const char *own_path(const char *path, char room[80])
+{
+    struct text text;
+
+    text_init(&text, room, 80);
+    text_format(&text, TRACER_OWN_FOLDER "%s", strrchr(path, '/'));
+    return room;
+}
+
+/* Unlike mount, move_mount covers a symbolic link itself. If the host lacks one of these files, its
+ * readers have the same defaults. */
+static void replace_settings(void)
+{
+    for (uint32_t i = 0; i < ARRAY_COUNT(settings); i++) {
+        char room[80];
+        const struct tracer_file own = {.path = own_path(settings[i].path, room),
+                                        .bytes = span_text(settings[i].text),
+                                        .mode = settings[i].mode};
+        const int tree = make_file(&own) ? (int)syscall(SYS_open_tree, AT_FDCWD, own.path,
+                                                        OPEN_TREE_CLONE | AT_SYMLINK_NOFOLLOW)
+                                         : -1;
+
+        if (tree >= 0) {
+            (void)syscall(SYS_move_mount, tree, "", AT_FDCWD, settings[i].path,
+                          MOVE_MOUNT_F_EMPTY_PATH);
+            close(tree);
+        }
+    }
+}
+
+bool tracer_replaces(const char *path)
+{
+    for (uint32_t i = 0; i < ARRAY_COUNT(settings); i++) {
+        if (strcmp(path, settings[i].path) == 0) {
+            return true;
+        }
+    }
+    return strcmp(path, "/etc/hosts") == 0 || strcmp(path, "/etc/nsswitch.conf") == 0 ||
+           strcmp(path, "/etc/hostname") == 0;
+}
+
 static bool cover_as_planned(const char *folder, const struct mounts_plan *plan)
 {
     const char *kept[MOUNTS_KEPT_MAX] = {0};
@@ -261,6 +312,10 @@ const char *mounts_make(const struct tracer_launch *launch, const struct mounts_
     }
     (void)replace("/etc/nsswitch.conf", TRACER_OWN_FOLDER "/nsswitch.conf",
                   span_text("passwd: files\ngroup: files\nhosts: files\n"));
+    if (!launch->host_settings) {
+        replace_settings();
+        (void)replace("/etc/hostname", TRACER_OWN_FOLDER "/hostname", launch->host_name);
+    }
     if (!make_file(
             &(struct tracer_file){.path = TRACER_CLOCK_FILE, .length = 2ull * TRACER_PAGE}) ||
         chmod(TRACER_CLOCK_FILE, 0666) != 0) { /* the program may change its user */

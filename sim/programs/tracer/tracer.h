@@ -15,7 +15,8 @@
 #include <sys/types.h>
 #include <sys/uio.h>
 
-#define TRACER_WHY_MAX 240u
+#define TRACER_WHY_MAX     240u
+#define TRACER_STACK_BYTES (8u << 20)
 
 struct tracer; /* a program with all its processes */
 struct tracee; /* one thread */
@@ -35,11 +36,13 @@ struct tracer_launch {
     char *const *words, *const *environment;
     const struct tracer_file *files; /* of two with the same path, the later one counts */
     uint32_t file_count;
-    struct span hosts;    /* /etc/hosts */
-    bool host_run_folder; /* leave the host's /run and /sys visible */
-    bool untraced_access; /* do not stop at the call `access` */
-    uint64_t memory_mib;  /* the limit for each process */
-    uint64_t seed;        /* of the random bytes that Linux gives to each new process */
+    struct span hosts;     /* /etc/hosts */
+    struct span host_name; /* /etc/hostname */
+    bool host_run_folder;  /* leave the host's /run and /sys visible */
+    bool host_settings;    /* see QUIRK_HOST_SETTINGS */
+    bool untraced_access;  /* do not stop at the call `access` */
+    uint64_t memory_mib;   /* the limit for each process */
+    uint64_t seed;         /* of the random bytes that Linux gives to each new process */
 };
 /* `first` is stopped at its call of execve. Returns NULL on failure, and then sets `why`. */
 struct tracer *tracer_start(const struct tracer_launch *launch, struct tracee **first,
@@ -54,6 +57,8 @@ bool tracer_owns_device(const struct tracer *tracer, dev_t device);
 uint64_t tracer_cpu_us(void);
 /* Can this machine hide the instructions that return random numbers? Known after a start. */
 bool tracer_traps_cpuid(void);
+/* For how long a thread may compute without a system call. */
+uint64_t tracer_busy_seconds(void);
 
 struct tracer_shared *tracer_shared(const struct tracer *tracer);
 
@@ -65,6 +70,7 @@ struct tracee_call {
 enum tracee_stop {
     TRACEE_CALLS,  /* it is about to make the call */
     TRACEE_YIELDS, /* it has handled many signals, or read the cycle counter many times */
+    TRACEE_SPINS,  /* it loops on PAUSE; call->number is 1 if it has not left its previous loop */
     TRACEE_STOPS,  /* it has taken a stop signal, whose number is in call->number */
     TRACEE_DIES,   /* a signal is ending its process: call tracee_reap */
     TRACEE_FAILED
@@ -94,7 +100,7 @@ void tracee_repeat(struct tracee *tracee);
 void tracee_interrupt(struct tracee *tracee, bool restart);
 /* Execute clone, fork or vfork. Returns the new thread, or NULL if the call has failed. */
 struct tracee *tracee_clone(struct tracee *tracee, bool same_process);
-/* Execute execve, in a process that has no other thread. */
+/* Execute execve. If that succeeds, the other tracees of its process are freed. */
 int64_t tracee_exec(struct tracee *tracee);
 /* End a thread that is not the first of its process, at its call of exit. */
 void tracee_exit_thread(struct tracee *tracee);
@@ -118,6 +124,8 @@ bool tracee_read_link(const struct tracee *tracee, const char *name, char *to, s
 void tracee_name(const struct tracee *tracee, char name[TRACEE_NAME_BYTES]);
 /* The number of its process for the simulator. */
 pid_t tracee_host_pid(const struct tracee *tracee);
+/* Set a soft limit of its process, as far as the host allows. */
+void tracee_limit(const struct tracee *tracee, int resource, uint64_t value);
 
 /* ---- signals ---- */
 struct tracee_signals {
@@ -153,6 +161,8 @@ int tracee_borrow(const struct tracee *tracee, int descriptor);
 bool tracee_offer(const struct tracee *tracee, int socket, const int *descriptors, size_t count);
 
 /* ---- the program's view of the files ---- */
+/* Does every program get a file of its own instead of this one of the host? */
+bool tracer_replaces(const char *path);
 /* A descriptor of this process for the program's "/"; -1 on failure. */
 int tracer_open_root(const struct tracer *tracer);
 struct tracee_mapping {

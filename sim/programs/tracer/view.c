@@ -7,6 +7,9 @@
 #include <stdlib.h>
 #include <sys/sysmacros.h>
 
+/* Linux maps downwards from here, unless the limit of the stack exceeds 128 MiB. */
+#define MAPPINGS_END 0x7ffff7fff000ull
+
 int tracer_open_root(const struct tracer *tracer)
 {
     char path[40];
@@ -109,6 +112,58 @@ bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end
         mapping->start = from;
     }
     mapping->end = found && mapping->end < end ? mapping->end : end;
+    free(line);
+    (void)fclose(maps);
+    return found;
+}
+
+struct tracee_mapping tracee_find_vdso(const struct tracee *tracee)
+{
+    FILE *maps = open_maps(tracee);
+    struct tracee_mapping whole = {0};
+    struct tracee_mapping mapping;
+    char *line = NULL;
+    size_t room = 0;
+
+    if (maps == NULL) {
+        return whole;
+    }
+    while (getline(&line, &room, maps) > 0) {
+        (void)mapping_parse(line, &mapping);
+        if (mapping.inode == 0 &&
+            (strstr(line, "[vvar") != NULL || strstr(line, "[vdso]") != NULL) &&
+            (whole.end == 0 || whole.end == mapping.start)) {
+            whole.start = whole.end == 0 ? mapping.start : whole.start;
+            whole.end = mapping.end;
+        }
+    }
+    free(line);
+    (void)fclose(maps);
+    return whole;
+}
+
+uint64_t tracee_find_gap(const struct tracee *tracee, uint64_t len)
+{
+    FILE *maps = open_maps(tracee);
+    struct tracee_mapping mapping = {0};
+    uint64_t found = 0;
+    char *line = NULL;
+    size_t room = 0;
+
+    if (maps == NULL) {
+        return 0;
+    }
+    while (getline(&line, &room, maps) > 0) {
+        const uint64_t free_at = mapping.end;
+
+        (void)mapping_parse(line, &mapping);
+        if (mapping.end > MAPPINGS_END) {
+            break;
+        }
+        found = mapping.start - free_at >= len && mapping.start - len > MAPPINGS_END / 4 * 3
+                    ? mapping.start - len
+                    : found;
+    }
     free(line);
     (void)fclose(maps);
     return found;

@@ -197,7 +197,7 @@ const struct proc_file proc_process_files[] = {
     {"/fd/#", .write = write_descriptor, .kind = PROC_LINK, .in_small = true, .not_init = true},
     {"/fdinfo/#", .write = write_fdinfo, .not_init = true},
     {"/io", .text = io},
-    {"/limits", .kind = PROC_REAL},
+    {"/limits", .write = proc_write_limits},
     {"/maps", .kind = PROC_REAL, .in_small = true, .not_init = true},
     {"/mountinfo", .write = proc_write_mountinfo},
     {"/mounts", .write = proc_write_mounts},

@@ -88,7 +88,10 @@ struct proc_node proc_find(struct thread *reader, const char *path)
             continue;
         }
         if (names_file(&node, file)) {
-            node.kind = file->kind;
+            node.kind = file->write == proc_write_limits &&
+                                kernel_has_quirk(reader->kernel, QUIRK_HOST_SETTINGS)
+                            ? PROC_REAL
+                            : file->kind;
             node.file = file;
             break;
         }
