@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -111,7 +112,7 @@ def files():
 
 def copy_example():
     for name in ('transactions', 'systems/patroni'):
-        shutil.copytree(Path(ROOT, 'examples', name), name, ignore=shutil.ignore_patterns('prepared'),
+        shutil.copytree(Path(ROOT, 'examples', name), name, ignore=shutil.ignore_patterns('prepared*'),
                         dirs_exist_ok=True)
     os.chmod('.', 0o755)  # for the user postgres
 
@@ -154,6 +155,31 @@ def mariadb():
     fuzz('snapshot-isolation', 'mariadb mariadb-snapshots', '--profile', 'quiet')
 
 
+def prepare_mysql():
+    if not any(map(shutil.which, ('micromamba', 'mamba', 'conda'))):
+        print('skipped: MySQL comes from conda-forge, so install micromamba')
+        sys.exit(77)
+    copy_example()
+    execute('transactions/prepare-mysql')
+
+
+def mysql():
+    """Each level has the anomalies of Hermitage's table, and none of the weaker levels."""
+    prepare_mysql()
+    for own, kept, anomalies in (('read-uncommitted', 'read-uncommitted', ['G1[abc]']),
+                                 ('read-committed', 'read-committed', ['lost update', 'G-single']),
+                                 ('repeatable-read', 'read-committed', ['lost update']),
+                                 ('serializable', 'serializable', [])):
+        output = fuzz(kept, 'mysql', '--program', f'client=transactions/client.py mariadb {own}', '--profile', 'quiet')
+        for anomaly in anomalies:
+            expect_text(own, output, f'allows.*{anomaly}')
+
+
+def mysql_power_losses():
+    prepare_mysql()
+    expect_text('the faults', fuzz('serializable', 'mysql', '--profile', 'crash', worlds=2), 'power')
+
+
 def patroni():
     copy_example()
     safe = '../systems/patroni/patroni patroni'
@@ -161,4 +187,4 @@ def patroni():
     fuzz('patroni', safe, '--profile', 'network', worlds=5)
 
 
-main([levels, written, searched, files, sqlite, postgres, mariadb, patroni])
+main([levels, written, searched, files, sqlite, postgres, mariadb, mysql, mysql_power_losses, patroni])
