@@ -103,7 +103,7 @@ terrarium_test(mutants.explore libraries 30 COMMAND tests/wide/explore.sh build/
 # --- unmodified programs ---
 # A release repeats these with the simulator under ASan and UBSan, where they take about four times as long.
 set(sanitized_programs kernel disk network processes machine exits hangs inside findings groups causes outputs features twins actions
-    systems maelstrom)
+    systems maelstrom starts)
 set(sanitized ${quick} tests/support/no_reports.sh ${python} -B)
 function(programs_test name group seconds file)
   cmake_parse_arguments(PARSE_ARGV 4 arg "LONG" "" "NEEDS")
@@ -126,7 +126,7 @@ programs_test(output_options programs 25 output_options.py alone)
 programs_test(kernel simulation 10 kernel.py system_calls racy_c racy_java racy_python containment no_survivors errors disk_faults
               clock_faults reboots)
 programs_test(disk simulation 10 disk.py sequences random_losses power_losses order_of_losses failed_fsyncs full_disk status
-              bypasses limits mappings links torn_lengths lost_pages writes_without_waiting)
+              bypasses limits mappings links torn_lengths lost_pages writes_without_waiting file_systems chosen_file_system)
 programs_test(disk.sequences programs 200 disk.py sequences random_losses LONG)
 programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync LONG)
 programs_test(network simulation 8 network.py calls random_calls faults restarts builtin_peer back_off_is_no_outage
@@ -135,6 +135,12 @@ programs_test(processes simulation 6 kernel.py time_calls process_calls wall_dea
               memory_calls packet_calls message_calls aio_calls ordinary_user cpu_time)
 programs_test(unsupported simulation 8 unsupported.py fallback probes exits features named_causes ordinary_bugs accepted
               hangs guards burst)
+programs_test(starts simulation 10 starts.py calls wildcard spinning musl dates other_hosts long_listing examined_files)
+programs_test(starts.old_glibc programs 20 starts.py old_glibc)
+programs_test(file_systems programs 40 file_systems.py)
+terrarium_test(long.file_systems long 250 COMMAND ${long} ${python} -B tests/programs/file_systems.py build/terrarium)
+programs_test(portable programs 150 portable.py)
+terrarium_test(long.portable long 400 COMMAND ${long} ${python} -B tests/programs/portable.py build/terrarium)
 programs_test(machine simulation 8 machine.py)
 programs_test(compared simulation 4 compared.py)
 programs_test(lease programs 100 kernel.py wall_clock_lease)
@@ -217,6 +223,7 @@ programs_test(mixed programs 400 servers.py saved_mixed_worlds mixed_worlds NEED
 programs_test(against programs 80 servers.py against_release against NEEDS fetch.apache.3.9 build.release.a9c89745)
 programs_test(broadcast programs 200 clusters.py broadcast start_script LONG)
 programs_test(layers programs 300 systems.py ensemble_worlds LONG)
+programs_test(layers.stale programs 100 systems.py stale_ensemble)
 programs_test(glomers programs 500 maelstrom.py worlds LONG)
 programs_test(redis databases 120 databases.py redis LONG)
 programs_test(nats databases 600 databases.py nats LONG)
@@ -230,6 +237,7 @@ programs_test(transactions simulation 20 transactions.py levels written searched
 programs_test(transactions.sqlite databases 60 transactions.py sqlite)
 programs_test(transactions.postgres databases 120 transactions.py postgres)
 programs_test(transactions.mariadb databases 120 transactions.py mariadb)
+programs_test(transactions.mysql databases 150 transactions.py mysql mysql_power_losses)
 programs_test(transactions.patroni databases 900 transactions.py patroni)
 programs_test(lmdb databases 10 databases.py lmdb)
 programs_test(record simulation 8 track_record.py listed terrarium_server)

@@ -6,7 +6,7 @@ import shlex
 import shutil
 from pathlib import Path
 
-from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, sim
+from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, sim, unpack
 from support.checks import ROOT, check, expect, expect_text
 
 NODE = f'{PYTHON} -IS {HERE}/clients/node.py'
@@ -151,13 +151,6 @@ def placeholders():
                  'n1=echo older', '--trace', 'messages')
     expect('lines', sorted(re.findall('prints: (.*)', output)),
            ['c1 n1,n2', 'n2 2 10.0.0.2 n1,n2 {other} n1=10.0.0.1:1,n2=10.0.0.2:2.', 'older'])
-
-
-def unpack(package):
-    """Installing the package would start its server."""
-    execute('apt-get', '-qq', 'download', package)
-    execute('dpkg', '-x', *Path().glob(f'{package}_*.deb'), package)
-    return Path(package).resolve()
 
 
 def start_script():

@@ -14,7 +14,7 @@ from support.checks import ROOT, expect
 
 PROGRAMS = {'syscalls.c': 'FOLDER', 'time_calls.c': '', 'process_calls.c': 'FOLDER', 'file_calls.c': 'FOLDER 1 20',
             'network/calls.c': '', 'memory_calls.c': 'FOLDER', 'packet_calls.c': 'FOLDER', 'aio_calls.c': 'FOLDER',
-            'message_calls.c': ''}
+            'message_calls.c': '', 'start_calls.c': ''}
 # Calls of which no error is compared, and why.
 WITHOUT_ERRORS = {
     **dict.fromkeys(('alarm', 'exit', 'exit_group', 'sched_yield', 'set_tid_address'), 'it cannot fail'),

@@ -53,6 +53,13 @@ def script(text):
     return f'{PYTHON} -IS app.py {{name}} {{data}}'
 
 
+def unpack(package):
+    """Installing the package would start its server."""
+    execute('apt-get', '-qq', 'download', package)
+    execute('dpkg', '-x', *Path().glob(f'{package}_*.deb'), package)
+    return Path(package).resolve()
+
+
 def main(checks):
     chosen = [check for check in checks if check.__name__ in sys.argv[2:] or len(sys.argv) == 2]
     if len(chosen) < len(sys.argv[2:]):
