@@ -1,9 +1,14 @@
 """Reads the simulator's requests, passes each to the function `call` of client.py, and prints its reply."""
+from __future__ import annotations
+
 import json
 import sys
-from typing import Any, Callable
 
-Message = dict[str, Any]
+TYPE_CHECKING = False  # a search starts the clients hundreds of times, so they import little
+if TYPE_CHECKING:
+    from typing import Any, Callable, TypeAlias
+
+Message: TypeAlias = 'dict[str, Any]'
 # The error codes are those of Maelstrom.
 REFUSED, UNKNOWN, MISMATCH = 11, 13, 22
 

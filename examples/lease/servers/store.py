@@ -2,15 +2,19 @@
 
 A request is a JSON list of commands, which run as one transaction. The reply has the previous value of each one's key.
 """
-import contextlib
+from __future__ import annotations
+
 import json
 import os
 import socket
 import sys
-from pathlib import Path
-from typing import Any
+
+TYPE_CHECKING = False  # a search starts this program hundreds of times, so it imports little
+if TYPE_CHECKING:
+    from typing import Any
 
 PORT = 7000
+FILE, TEMPORARY = 'values.json', 'values.tmp'
 
 
 def execute(host: str, timeout: float, *commands: list[Any]) -> Any:
@@ -29,24 +33,28 @@ def apply(values: dict[str, Any], command: str, key: str, *arguments: Any) -> An
     return previous
 
 
-def sync(path: Path) -> None:
+def sync(path: str) -> None:
     descriptor = os.open(path, os.O_RDONLY)
     os.fsync(descriptor)
     os.close(descriptor)
 
 
-def save(values: dict[str, Any], file: Path) -> None:
-    temporary = file.with_suffix('.tmp')
-    temporary.write_text(json.dumps(values))
-    sync(temporary)
-    temporary.rename(file)
+def save(values: dict[str, Any]) -> None:
+    with open(TEMPORARY, 'w') as file:
+        json.dump(values, file)
+    sync(TEMPORARY)
+    os.rename(TEMPORARY, FILE)
     if '--fixed' in sys.argv:  # the bug: without this, a power loss can undo the rename
-        sync(file.parent)
+        sync('.')
 
 
-def serve(file: Path) -> None:
-    values = json.loads(file.read_text()) if file.exists() else {}
-    save(values, file)  # after a kill, the file may not be durable yet
+def serve(directory: str) -> None:
+    os.chdir(directory)
+    values = {}
+    if os.path.exists(FILE):
+        with open(FILE) as file:
+            values = json.load(file)
+    save(values)  # after a kill, the file may not be durable yet
     listener = socket.create_server(('0.0.0.0', PORT))
     print(f'ready with {len(values)} keys', flush=True)
     while True:
@@ -59,13 +67,15 @@ def serve(file: Path) -> None:
             before = dict(values)
             results = [apply(values, *command) for command in commands]
             if values != before:
-                save(values, file)
-            with contextlib.suppress(OSError):
+                save(values)
+            try:
                 connection.sendall(json.dumps(results).encode())
+            except OSError:
+                continue
 
 
 if __name__ == '__main__':
     try:
-        serve(Path(sys.argv[1], 'values.json'))
+        serve(sys.argv[1])
     except OSError as error:
         sys.exit(f'the store stops: {error}')
