@@ -24,7 +24,8 @@ enum history_verdict service_find_sum(const struct history_ops *history, int64_t
     uint32_t op;
 
     history_ops_init(&adds, history->mem, HISTORY_COUNTER);
-    for (const struct history_op *it = history->ops; it < history->ops + history->op_count; it++) {
+    for (uint32_t i = 0; i < history->op_count; i++) {
+        const struct history_op *it = &history->ops[i];
         int64_t amount = it->value < 0 ? (int64_t)(0 - (uint64_t)it->value) : it->value;
 
         if (it->function == HISTORY_ADD && it->outcome == HISTORY_UNKNOWN) {
