@@ -19,6 +19,8 @@
 #define REGION_POISON(at, size)   ((void)(at), (void)(size))
 #define REGION_UNPOISON(at, size) ((void)(at), (void)(size))
 #endif
+/* Only so much after the last block is poisoned. A whole region would cost more than its world. */
+#define REGION_GUARD_BYTES ((size_t)8 << 20)
 
 #define REGION_GRAIN      16u
 #define REGION_SMALL_MAX  1024u
@@ -114,6 +116,15 @@ static void *region_cut(struct mem_region *region, uint32_t kind)
     return NULL;
 }
 
+/* Poison these unused bytes, as far as the region has them. */
+static void region_guard(struct mem_region *region, size_t from, size_t len)
+{
+    if (from < region->size) {
+        REGION_POISON((uint8_t *)region + from,
+                      len < region->size - from ? len : region->size - from);
+    }
+}
+
 static void *region_fresh(struct mem_region *region, uint32_t kind)
 {
     size_t size = region_class_size(kind);
@@ -122,6 +133,7 @@ static void *region_fresh(struct mem_region *region, uint32_t kind)
     if (size > region->size - region->bump) {
         return region_cut(region, kind);
     }
+    region_guard(region, region->bump + REGION_GUARD_BYTES, size);
     region->bump += size;
     REGION_UNPOISON(at, size);
     if (region->bare == 0) {
@@ -179,7 +191,7 @@ struct mem_region *mem_region_init(void *base, size_t size, uint8_t fill)
         .bump = region_head(),
         .fill = fill,
     };
-    REGION_POISON((uint8_t *)base + region->bump, size - region->bump);
+    region_guard(region, region->bump, REGION_GUARD_BYTES);
     return region;
 }
 
