@@ -129,6 +129,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
           sim/search/explore sim/search/likely sim/search/nearby sim/search/shrink)
     file(GLOB sources ${folder}/*.c)
     list(FILTER sources EXCLUDE REGEX "/server(_audit|_debug|_log)?\\.c$") # these may run for each request
+    list(FILTER sources EXCLUDE REGEX "/kernel/(crashes|mappings|output)\\.c$") # and these for each byte
     set_property(SOURCE ${sources} DIRECTORY . cli APPEND PROPERTY COMPILE_OPTIONS -Os)
   endforeach()
   set_property(SOURCE sim/scenario/scenario_explain.c sim/support/demangle.c DIRECTORY . cli APPEND PROPERTY COMPILE_OPTIONS -Os)

@@ -5,6 +5,7 @@
 #include "sim/cluster/cluster_in.h"
 
 #include "base/array.h"
+#include "base/ensure.h"
 #include "base/hash.h"
 #include "sim/service/service_wire.h"
 
@@ -195,6 +196,7 @@ void message_put_request(const struct guest_run *run, const struct service_reque
     const struct custom_op *custom = service_custom_op(run, request);
     char room[32];
 
+    ENSURE(custom == NULL || workload->custom != NULL);
     json_put_u64(&json, "msg_id", request->id);
     if ((members & SERVICE_HAS_KEY) != 0) {
         put_key(cluster_run(run), &json, request->key);

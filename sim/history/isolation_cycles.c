@@ -4,6 +4,7 @@
  * verdict. A breadth-first search inside a component then gives the cycle to show. Further searches
  * only look for a shorter one, and share a budget. */
 #include "base/array.h"
+#include "base/ensure.h"
 #include "sim/history/isolation_graph.h"
 
 #define BUDGET_LEAST 200000u /* edges that the searches for one anomaly may follow */
@@ -82,6 +83,7 @@ static void cut_out_simple_cycle(struct search *search)
     uint32_t end = 0;
     uint32_t first;
 
+    ENSURE(found->links != NULL);
     for (; end < found->length && search->places[found->links[end].txn] == 0; end++) {
         search->places[found->links[end].txn] = end + 1;
     }

@@ -1,4 +1,5 @@
 #include "sim/layers/layers_run.h"
+#include "base/ensure.h"
 
 /* ---- faces ---- */
 
@@ -16,6 +17,7 @@ static const struct guest_value *options_for(const struct guest *own, const stru
     for (uint32_t i = 0; values != NULL && i < own->option_count; i++) {
         for (uint32_t k = 0; k < whole->option_count; k++) {
             if (strcmp(own->options[i].name, whole->options[k].name) == 0) {
+                ENSURE(like->options != NULL);
                 values[i] = like->options[k];
             }
         }

@@ -67,7 +67,7 @@ enum symptom symptom_of(struct span line)
         {"^SUMMARY: ", "Sanitizer: ", SYMPTOM_SANITIZER},
     };
 
-    for (uint32_t i = 0; line.len > 0 && i < ARRAY_COUNT(rows); i++) {
+    for (uint32_t i = 0; line.len >= strlen("panic: ") && i < ARRAY_COUNT(rows); i++) {
         /* This runs for every line that a program prints, and each `first` begins with ^. */
         if (line.at[0] == (uint8_t)rows[i].first[1] && has(line, rows[i].first) &&
             has(line, rows[i].second)) {

@@ -117,7 +117,7 @@ static void put_guest_words(const struct guest *guest)
 static void put_service_words(void)
 {
     for (enum service_kind kind = SERVICE_KV; kind <= SERVICE_LOCK; kind++) {
-        struct guest_verb verbs[SERVICE_OPS_MAX + 1];
+        struct guest_verb verbs[SERVICE_VERBS_MAX];
         struct service_whole whole = {.service.kind = kind};
         struct guest words;
 

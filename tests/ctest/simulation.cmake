@@ -102,7 +102,7 @@ terrarium_test(mutants.explore libraries 30 COMMAND tests/wide/explore.sh build/
 
 # --- unmodified programs ---
 # A release repeats these with the simulator under ASan and UBSan, where they take about four times as long.
-set(sanitized_programs kernel disk network processes machine exits hangs inside findings groups causes outputs features twins actions
+set(sanitized_programs kernel disk network processes machine exits hangs inside findings groups titles outputs features twins actions
     systems maelstrom starts)
 set(sanitized ${quick} tests/support/no_reports.sh ${python} -B)
 function(programs_test name group seconds file)

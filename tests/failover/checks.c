@@ -1,4 +1,5 @@
 /* checks.c - one leader for each epoch, no lost commit, and convergence in time. */
+#include "base/ensure.h"
 #include "tests/failover/search.h"
 
 #include <inttypes.h>
@@ -106,6 +107,7 @@ static void print_trace(uint32_t host, const struct effect *effect)
 
     text_init(&text, room, sizeof room);
     for (uint32_t i = 0; i < 3; i++) {
+        ENSURE(names[effect->id].numbers[i] != NULL);
         if (names[effect->id].numbers[i][0] != '\0') {
             text_format(&text, " %s=0x%" PRIx64, names[effect->id].numbers[i], numbers[i]);
         }

@@ -72,7 +72,7 @@ static int replay(const char *const *words, uint32_t count)
 void search_fail(const char *format, ...)
 {
     char rooms[FAULTS_MAX][WORD_MAX];
-    const char *words[FAULTS_MAX];
+    const char *words[FAULTS_MAX] = {0};
     va_list arguments;
 
     for (uint32_t i = 0; i < search.path_len; i++) {

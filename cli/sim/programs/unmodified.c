@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #ifdef __x86_64__
+#include "base/ensure.h"
 #include "sim/layers/layers.h"
 #include "sim/programs/kernel/kernel.h"
 #include "sim/programs/tracer/tracer.h"
@@ -63,6 +64,7 @@ static bool overrides(const struct unmodified_source *source, const char *earlie
 static void keep_binding(const struct unmodified_source *source, const char *text,
                          struct unmodified_binding *binding)
 {
+    ENSURE(text != NULL);
     free(binding->text);
     free(binding->here);
     *binding =

@@ -177,6 +177,7 @@ static bool take_accepted(const char *place, char *names)
 {
     bool good = true;
 
+    // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): unmodified_accept keeps each copy
     for (const char *item; good && (item = strsep(&names, ",")) != NULL;) {
         struct span name = text_trim(span_text(item));
         char *copy;

@@ -1,5 +1,6 @@
 /* locks.c - locks on files. Linux keeps them, and the model lets threads wait for them. */
 #define _GNU_SOURCE
+#include "base/ensure.h"
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <fcntl.h>
@@ -88,6 +89,7 @@ static const struct process *lock_holder(const struct thread *waiter)
     for (struct list *at = all->next; taken && at != all; at = at->next) {
         const struct process *process = LIST_ITEM(at, struct process, link);
 
+        ENSURE(at != NULL);
         if (process != waiter->process && tracee_host_pid(process->first->tracee) == lock.l_pid) {
             return process;
         }

@@ -4,6 +4,7 @@
 #include "sim/runner/evidence/runner_checks.h"
 #include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/runner_hooks.h"
+#include "sim/world/program.h"
 
 /* ---- sums ---- */
 
@@ -197,6 +198,9 @@ void run_count_trace(struct run *run, uint32_t kind)
     const struct guest *guest = run->scenario->guest;
     uint32_t i = kind - 1; /* most guests number their kinds from 1 */
 
+    if (kind == SIM_TRACE_OUTPUT) { /* frequent, and in no table */
+        return;
+    }
     if (i >= guest->trace_event_count || guest->trace_events[i].kind != kind) {
         for (i = 0; i < guest->trace_event_count && guest->trace_events[i].kind != kind; i++) {
         }

@@ -1,5 +1,6 @@
 #include "sim/runner/faults/runner_calm.h"
 
+#include "base/ensure.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/runner/faults/runner_disk.h"
@@ -150,6 +151,7 @@ uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *fa
     const struct sim_clock *first = NULL;
     uint64_t since_us = whole->calm->restarted_us;
 
+    ENSURE(whole->processes != NULL);
     for (uint32_t p = 0; p < whole->server_count; p++) {
         if (guest_set_has(failed, p)) {
             since_us =

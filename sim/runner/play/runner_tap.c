@@ -1,5 +1,6 @@
 #include "sim/runner/play/runner_tap.h"
 
+#include "base/ensure.h"
 #include "sim/runner/byzantine/runner_byz.h"
 #include "sim/runner/byzantine/runner_claim.h"
 #include "sim/runner/byzantine/runner_twin.h"
@@ -146,8 +147,8 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
     if (event->at == SIM_AT_TRACE && guest->trace == NULL) {
         run_lacks_trace(run);
     } else if (event->at == SIM_AT_TRACE) {
-
         if (shown != NULL) {
+            ENSURE(event->effect != NULL);
             run_count_trace(run, event->effect->id);
             guest->trace(run->face, shown);
         }

@@ -1,6 +1,7 @@
 #include "sim/runner/review/runner_causes.h"
 
 #include "base/array.h"
+#include "base/ensure.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_clues.h"
 #include "sim/runner/evidence/runner_obligations.h"
@@ -151,6 +152,7 @@ static bool stops(const struct run_fault *fault)
 
 static bool undoes(const struct run_fault *repair, const struct run_fault *fault)
 {
+    ENSURE(fault->verb != NULL);
     if (!is_repair(repair) || repair->verb->area != fault->verb->area ||
         (repair->verb->fault == SCN_START) != stops(fault)) {
         return false;

@@ -1,6 +1,7 @@
 #include "sim/search/random/random_actions.h"
 
 #include "base/bits.h"
+#include "base/ensure.h"
 #include "sim/search/random/random_part.h"
 
 /* A paused server must not outlast the repairs, and then exit during the final checks. */
@@ -70,6 +71,7 @@ static uint64_t targets_of(const struct random_operator *op)
 {
     uint64_t nodes = 0;
 
+    ENSURE(op->servers > 0);
     for (uint32_t i = 0; i < op->servers; i++) {
         nodes |= span_is(actions_group_of(op->names[i]), "node") ? 1ull << i : 0;
     }
