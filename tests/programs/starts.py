@@ -5,7 +5,7 @@ import re
 import shutil
 from pathlib import Path
 
-from harness import HERE, PROGRAM, PYTHON, execute, main, objects, printed, script, sim
+from harness import HERE, PROGRAM, execute, main, objects, printed, script, sim
 from support.checks import check, expect, expect_text
 
 DETAILS = '--trace', 'messages'
@@ -136,13 +136,13 @@ input('done\\n')'''))
 def examined_files():
     """A calibration is repeated if a file changes that the server has only examined."""
     def world(cache):
-        return sim('fuzz', 'base.scn', '--programs', 'store/store.programs', '--program', f'node={server}',
-                   '--profile', 'crash', '--omit', 'tear', '--seeds', '2..2', '--print',
-                   env={**os.environ, 'XDG_CACHE_HOME': os.path.abspath(cache)})
+        output = sim('fuzz', 'base.scn', '--program', f'node={server}', '--program', 'client=./store', '--profile',
+                     'crash', '--seeds', 2, '--print', env={**os.environ, 'XDG_CACHE_HOME': os.path.abspath(cache)})
+        return output[output.index('# Generated'):]  # after any lines of progress
 
-    server = f"sh -c 'sleep $(stat -c %s app/settings); exec {PYTHON} -IS store/store.py {{data}}'"
-    sim('new', 'store', '--service', 'set')
-    Path('base.scn').write_text('cluster programs nodes=1 service=set\nalways expect linearizable\n')
+    server = "sh -c 'sleep $(stat -c %s app/settings); exec ./store {data}'"
+    execute('cc', '-static', '-w', '-o', 'store', HERE / 'two_bugs.c')
+    Path('base.scn').write_text('cluster programs nodes=1 service=kv\nalways expect linearizable\n')
     os.mkdir('app')
     Path('app/settings').write_text('1')
     os.mkdir('caches')

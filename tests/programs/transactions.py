@@ -175,9 +175,9 @@ def mysql():
             expect_text(own, output, f'allows.*{anomaly}')
 
 
-def mysql_power_losses():
+def mysql_crashes():
     prepare_mysql()
-    expect_text('the faults', fuzz('serializable', 'mysql', '--profile', 'crash', worlds=2), 'power')
+    expect_text('the faults', fuzz('serializable', 'mysql', '--profile', 'crash', worlds=2), r', [1-9]\d* faults')
 
 
 def patroni():
@@ -187,4 +187,4 @@ def patroni():
     fuzz('patroni', safe, '--profile', 'network', worlds=5)
 
 
-main([levels, written, searched, files, sqlite, postgres, mariadb, mysql, mysql_power_losses, patroni])
+main([levels, written, searched, files, sqlite, postgres, mariadb, mysql, mysql_crashes, patroni])
