@@ -16,8 +16,8 @@ static const struct guest_value *options_for(const struct guest *own, const stru
     values = mem_get_zero(like->mem, own->option_count * sizeof(*values));
     for (uint32_t i = 0; values != NULL && i < own->option_count; i++) {
         for (uint32_t k = 0; k < whole->option_count; k++) {
+            ENSURE(like->options != NULL);
             if (strcmp(own->options[i].name, whole->options[k].name) == 0) {
-                ENSURE(like->options != NULL);
                 values[i] = like->options[k];
             }
         }
