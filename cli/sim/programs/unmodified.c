@@ -2,8 +2,10 @@
 #include "cli/sim/programs/unmodified.h"
 
 #include "base/array.h"
+#include "base/ensure.h"
 #include "command/command.h"
 #include "sim/cluster/cluster.h"
+#include "sim/layers/layers.h"
 #include "sim/load/saved.h"
 #include "sim/programs/actions.h"
 #include "sim/runner/builtin.h"
@@ -14,8 +16,6 @@
 #include <stdlib.h>
 
 #ifdef __x86_64__
-#include "base/ensure.h"
-#include "sim/layers/layers.h"
 #include "sim/programs/kernel/kernel.h"
 #include "sim/programs/tracer/tracer.h"
 #endif
