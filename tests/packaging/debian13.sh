@@ -42,7 +42,7 @@ cmake --build build-arm64 --target installed -j "$(nproc)"'
 here=$(pwd)
 (cd "$root/terrarium"
 find scenarios -name '*.scn' ! -path '*/canary/*' ! -name 'libraft_*' -exec grep -L '^fuzz ' {} + | sort >"$root/scenarios"
-xargs "$here/build/terrarium" sim run --quiet <"$root/scenarios" | awk '{print $1, $2, $NF}' >"$root/expected")
+xargs "$here/build/terrarium" sim run --quiet <"$root/scenarios" | awk '/ fingerprint / {print $1, $2, $NF}' >"$root/expected")
 for program in build/terrarium 'qemu-aarch64 build-arm64/terrarium'; do
     run "cd /terrarium; $program version; xargs $program sim run --quiet </scenarios" >"$root/played"
     sed -n '/ fingerprint /p' "$root/played" | awk '{print $1, $2, $NF}' | diff "$root/expected" -
