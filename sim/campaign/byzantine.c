@@ -38,7 +38,7 @@ const char *campaign_row_name(uint32_t row)
     if (row == CAMPAIGN_ROW_SEVERAL) {
         return "(several)";
     }
-    return (campaign_maker()->behaviours >> row & 1) != 0 ? campaign_maker()->kinds[row] : NULL;
+    return kind_set_has(campaign_maker()->behaviours, row) ? campaign_maker()->kinds[row] : NULL;
 }
 
 /* ---- sums ---- */

@@ -18,7 +18,7 @@ struct campaign_kind {
     char name[CAMPAIGN_NAME_BYTES];
     uint64_t count, first_seed;
     uint32_t result;          /* enum run_result; RUN_GOOD for an expected loss */
-    uint64_t needs;           /* of the first one: see struct campaign_outcome */
+    kind_set needs;           /* of the first one: see struct campaign_outcome */
     uint32_t only;            /* the same */
     char file[512];           /* "" when it was not saved */
     bool rough;               /* shrinking was stopped early */

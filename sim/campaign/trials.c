@@ -5,7 +5,6 @@
  * one that the protocol has recovered from, and shows failures that need no behaviour at all. */
 #include "sim/campaign/world.h"
 
-#include "base/bits.h"
 #include "command/command.h"
 #include "sim/search/stop.h"
 
@@ -16,8 +15,8 @@ struct random_ask campaign_only(const struct random_ask *ask, uint32_t only)
     struct random_ask less = *ask;
 
     if (only != CAMPAIGN_ROW_SEVERAL) {
-        less.omit |=
-            campaign_maker()->behaviours & (only < CAMPAIGN_ROW_SEVERAL ? ~(1ull << only) : ~0ull);
+        less.omit |= campaign_maker()->behaviours &
+                     (only < CAMPAIGN_ROW_SEVERAL ? ~kind_set_of(only) : KINDS_EVERY);
     }
     return less;
 }
@@ -39,7 +38,7 @@ bool campaign_only_parse(const char *word, uint32_t *only)
         return true;
     }
     for (uint32_t kind = 0; kind < CAMPAIGN_ROW_SEVERAL; kind++) {
-        if ((campaign_maker()->behaviours >> kind & 1) == 0) {
+        if (!kind_set_has(campaign_maker()->behaviours, kind)) {
             continue;
         }
         if (strcmp(word, campaign_maker()->kinds[kind]) == 0) {
@@ -130,8 +129,8 @@ static bool try_only(const struct random_ask *ask, uint32_t only, struct bytes *
 bool campaign_play_trials(const struct random_ask *ask, struct bytes *text,
                           struct campaign_outcome *outcome, campaign_probes *probes)
 {
-    uint64_t behaviours = campaign_maker()->kinds_of(ask) & campaign_maker()->behaviours;
-    bool several = bits_count(behaviours) > 1;
+    kind_set behaviours = campaign_maker()->kinds_of(ask) & campaign_maker()->behaviours;
+    bool several = (behaviours & (behaviours - 1)) != 0;
     uint8_t effects[CAMPAIGN_ROWS] = {CAMPAIGN_NO_TRIAL};
     struct trial control;
     struct trial trial;
@@ -146,13 +145,14 @@ bool campaign_play_trials(const struct random_ask *ask, struct bytes *text,
     if (!try_only(ask, CAMPAIGN_ONLY_NONE, text, &control, outcome)) {
         return false;
     }
-    effects[several ? CAMPAIGN_ROW_SEVERAL : (uint32_t)__builtin_ctzll(behaviours)] =
-        (uint8_t)effect_of(&trial, &control);
-    for (uint32_t kind = 0; several && kind < CAMPAIGN_ROW_SEVERAL; kind++) {
-        if ((behaviours >> kind & 1) == 0) {
+    if (several) {
+        effects[CAMPAIGN_ROW_SEVERAL] = (uint8_t)effect_of(&trial, &control);
+    }
+    for (uint32_t kind = 0; kind < CAMPAIGN_ROW_SEVERAL; kind++) {
+        if (!kind_set_has(behaviours, kind)) {
             continue;
         }
-        if (!try_only(ask, kind, text, &trial, outcome)) {
+        if (several && !try_only(ask, kind, text, &trial, outcome)) {
             return false;
         }
         effects[kind] = (uint8_t)effect_of(&trial, &control);

@@ -15,6 +15,7 @@
 #include "sim/search/shrink/shrink.h"
 #include "sim/search/stop.h"
 #include "sim/support/demangle.h"
+#include "sim/support/protocol_traits.h"
 
 #include <string.h>
 #include <time.h>
@@ -108,7 +109,8 @@ struct scenario *campaign_parse(const struct random_ask *ask, struct bytes *text
 
 int campaign_invalid(const struct random_ask *ask, uint64_t seed, const char *note)
 {
-    bool own = ask->guest->maker != NULL; /* its generator takes no other input from the user */
+    bool own = protocol_traits_of(ask->guest)
+                   .has_own_generator; /* its generator takes no other input from the user */
 
     fprintf(cli_message(), "the scenario generated for seed %llu is invalid: %s\n",
             (unsigned long long)seed, note);
@@ -473,7 +475,7 @@ bool campaign_learn(const struct random_ask *ask, struct bytes *text,
 bool campaign_needs(const struct random_ask *ask, struct bytes *text,
                     struct campaign_outcome *outcome, uint64_t deadline_us)
 {
-    uint64_t kinds = random_kinds_of(ask);
+    kind_set kinds = random_kinds_of(ask);
     struct random_ask less = *ask;
 
     if (strcmp(outcome->name, NOT_THE_SAME) == 0) {
@@ -485,29 +487,29 @@ bool campaign_needs(const struct random_ask *ask, struct bytes *text,
     for (uint32_t kind = 0; kind_names()[kind] != NULL; kind++) {
         struct campaign_outcome without;
 
-        if ((kinds & 1ull << kind) == 0) {
+        if ((kinds & kind_set_of(kind)) == 0) {
             continue;
         }
         if (cli_wall_us() > deadline_us) {
             return true;
         }
-        less.omit |= 1ull << kind;
+        less.omit |= kind_set_of(kind);
         if (stop_asked() || !campaign_watch(&less, text, &without, NULL)) {
             return false;
         }
         if (without.invalid || strcmp(without.name, outcome->name) != 0 ||
             !campaign_same_group(&without.story, &outcome->story)) {
-            less.omit &= ~(1ull << kind);
+            less.omit &= ~kind_set_of(kind);
         }
     }
     outcome->needs = kinds & random_kinds_of(&less);
     return true;
 }
 
-void campaign_needs_explain(FILE *out, uint64_t kinds)
+void campaign_needs_explain(FILE *out, kind_set kinds)
 {
     for (uint32_t kind = 0; kind_names()[kind] != NULL; kind++) {
-        if ((kinds >> kind & 1) != 0) {
+        if (kind_set_has(kinds, kind)) {
             cli_story_print_need(out, kind_names()[kind]);
         }
     }
@@ -567,10 +569,10 @@ bool campaign_profile_parse(const char *value, struct random_ask *ask)
     return false;
 }
 
-uint64_t campaign_kinds_possible(const struct random_ask *asked, uint64_t omit)
+kind_set campaign_kinds_possible(const struct random_ask *asked, kind_set omit)
 {
     struct random_ask ask = *asked;
-    uint64_t kinds = 0;
+    kind_set kinds = 0;
 
     ask.omit = omit;
     for (ask.seed = 1; ask.seed <= KINDS_SAMPLE; ask.seed++) {
@@ -651,21 +653,21 @@ static void refuse_kind(const char *option, struct span word)
     struct text why;
 
     text_init(&why, room, sizeof(room));
-    if (kind_word_explain(kind_names(), word, &why)) {
+    if (kind_word_explain(campaign_maker(), word, &why)) {
         cli_error(option, room);
         return;
     }
-    kind_words_list(kind_names(), known);
+    kind_words_list(campaign_maker(), known);
     snprintf(room, sizeof(room), "%.*s", (int)word.len, (const char *)word.at);
     cli_unknown(option, room, known);
 }
 
-bool campaign_kinds_parse(const char *option, const char *list, uint64_t *kinds)
+bool campaign_kinds_parse(const char *option, const char *list, kind_set *kinds)
 {
     *kinds = 0;
     while (*list != 0) {
         struct span word = span_make(list, strcspn(list, ", "));
-        uint64_t kind = kind_word_find(kind_names(), word);
+        kind_set kind = kind_word_find(campaign_maker(), word);
 
         if (kind == 0) {
             refuse_kind(option, word);
@@ -678,7 +680,7 @@ bool campaign_kinds_parse(const char *option, const char *list, uint64_t *kinds)
     return true;
 }
 
-void campaign_kinds_print(FILE *out, uint64_t kinds, const char *between)
+void campaign_kinds_print(FILE *out, kind_set kinds, const char *between)
 {
     const char *before = "";
 
@@ -687,7 +689,7 @@ void campaign_kinds_print(FILE *out, uint64_t kinds, const char *between)
         return;
     }
     for (uint32_t kind = 0; kind_names()[kind] != NULL; kind++) {
-        if ((kinds & 1ull << kind) != 0) {
+        if ((kinds & kind_set_of(kind)) != 0) {
             fprintf(out, "%s%s", before, kind_names()[kind]);
             before = between;
         }

@@ -14,16 +14,16 @@
 #define CAMPAIGN_FRAME         " (top frame: " /* in a title */
 #define CAMPAIGN_WITH_BYTES    1000u
 #define CAMPAIGN_NOTE_BYTES    480u
-#define CAMPAIGN_NEEDS_UNKNOWN UINT64_MAX /* in place of a set of kinds: it was not determined */
+#define CAMPAIGN_NEEDS_UNKNOWN KINDS_EVERY /* in place of a set of kinds: it was not determined */
 
 #define CAMPAIGN_CHECKS_MAX 64u               /* checks whose violations are counted separately */
 #define CAMPAIGN_LOSS       "expected loss: " /* the beginning of the name of such a violation */
 
 /* The rows of the table of Byzantine behaviours are kinds of faults, and one more for worlds with
  * several. The same numbers say which behaviours a run has: only that kind, all, or none. */
-#define CAMPAIGN_ROW_SEVERAL 64u
-#define CAMPAIGN_ROWS        65u
-#define CAMPAIGN_ONLY_NONE   65u
+#define CAMPAIGN_ROW_SEVERAL KINDS_MAX
+#define CAMPAIGN_ROWS        (KINDS_MAX + 1)
+#define CAMPAIGN_ONLY_NONE   (KINDS_MAX + 1)
 /* Its columns; campaign_columns explains them. */
 enum campaign_effect {
     CAMPAIGN_NO_TRIAL,
@@ -45,7 +45,7 @@ struct campaign_outcome {
     uint64_t cost;   /* an estimate of cpu_us that depends only on the run; above 0 */
     uint64_t fingerprint;
     uint32_t result; /* enum run_result */
-    uint64_t needs;  /* kinds of faults that are each necessary for the failure */
+    kind_set needs;  /* kinds of faults that are each necessary for the failure */
     bool lost;       /* an expected loss: more servers are faulty than the protocol tolerates */
     bool at_end;     /* a `within` line, a `finally` line or --check has failed */
     bool died;       /* it has ended its worker process, so nothing else is known */
@@ -163,16 +163,16 @@ bool campaign_faulty_parse(const char *value, struct random_ask *ask);
 /* False, after printing an error, if no world has as many servers as --faulty asks for. */
 bool campaign_faulty_fits(const struct random_ask *ask);
 /* The kinds of faults that occur in the worlds of the profile if `omit` is left out. */
-uint64_t campaign_kinds_possible(const struct random_ask *ask, uint64_t omit);
+kind_set campaign_kinds_possible(const struct random_ask *ask, kind_set omit);
 /* True if the profile is meant to have Byzantine nodes. */
 bool campaign_is_byzantine(const struct random_ask *ask);
 /* Parse "crash,cut" into a set of kinds. Prints an error on failure. */
-bool campaign_kinds_parse(const char *option, const char *list, uint64_t *kinds);
+bool campaign_kinds_parse(const char *option, const char *list, kind_set *kinds);
 /* Print a set of kinds, with `between` them; "?" for CAMPAIGN_NEEDS_UNKNOWN. */
-void campaign_kinds_print(FILE *out, uint64_t kinds, const char *between);
+void campaign_kinds_print(FILE *out, kind_set kinds, const char *between);
 /* Are two failures of one check in the same group? */
 bool campaign_same_group(const struct run_story *one, const struct run_story *other);
 /* Print a line for each of these kinds of faults that many systems exclude. */
-void campaign_needs_explain(FILE *out, uint64_t kinds);
+void campaign_needs_explain(FILE *out, kind_set kinds);
 
 #endif

@@ -119,7 +119,7 @@ static void progress(struct campaign *campaign, bool last)
 
 /* The faults that a world needs for an expected loss. Computed once for
  * each kind of finding. */
-static uint64_t needs_of(const struct campaign *campaign, const struct campaign_outcome *outcome)
+static kind_set needs_of(const struct campaign *campaign, const struct campaign_outcome *outcome)
 {
     const struct campaign_settings *settings = campaign->settings;
     struct random_ask ask = settings->ask;

@@ -15,6 +15,7 @@
 #include "sim/report/junit.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
+#include "sim/support/protocol_traits.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -243,7 +244,7 @@ static void warn_ignored(uint64_t options, const char *why)
 /* Warn about options that mean nothing for this protocol. */
 static void warn_worlds(const struct campaign_settings *settings, uint64_t given)
 {
-    uint64_t omit = settings->ask.omit;
+    kind_set omit = settings->ask.omit;
     char room[200];
     struct text why;
 
@@ -404,16 +405,17 @@ static bool guest_options_set(struct campaign_settings *settings, const struct d
     }
     settings->profile = campaign_maker()->profiles[settings->ask.profile];
     if (settings->ask.traits.has_commands &&
-        (settings->guided ||
-         (campaign_guest()->maker == NULL && !layers_have(campaign_guest(), LAYER_CLUSTER)))) {
+        (settings->guided || (!protocol_traits_of(campaign_guest()).tests_clients &&
+                              !layers_have(campaign_guest(), LAYER_CLUSTER)))) {
         cli_error("--program", "this option requires the cluster zookeeper, programs or maelstrom, "
                                "and cannot be combined with --guided");
         return false;
     }
     if (settings->ask.traits.messages_are_opaque &&
-        strcmp(settings->profile, campaign_guest()->maker == NULL ? "mutation" : "byzantine") ==
-            0) {
-        cli_error("--profile", campaign_guest()->maker == NULL
+        strcmp(settings->profile, !protocol_traits_of(campaign_guest()).has_own_byzantine
+                                      ? "mutation"
+                                      : "byzantine") == 0) {
+        cli_error("--profile", !protocol_traits_of(campaign_guest()).has_own_byzantine
                                    ? "the messages of programs are opaque, so they cannot be "
                                      "mutated; use the profile twins or byzantine"
                                    : "with --program, only the clusters programs and maelstrom "
@@ -582,11 +584,11 @@ static void help_profile(FILE *out, uint32_t profile)
     const struct random_ask ask = {
         .guest = campaign_guest(), .traits = help_traits(), .profile = profile};
     const char *const *names = campaign_maker()->kinds;
-    uint64_t kinds = campaign_kinds_possible(&ask, 0);
+    kind_set kinds = campaign_kinds_possible(&ask, 0);
     int column = fprintf(out, "  %-*s", HELP_INDENT - 2, campaign_maker()->profiles[profile]);
 
     for (uint32_t kind = 0; names[kind] != NULL; kind++) {
-        if ((kinds >> kind & 1) == 0) {
+        if (!kind_set_has(kinds, kind)) {
             continue;
         }
         if (column + 1 + (int)strlen(names[kind]) > HELP_COLUMNS) {

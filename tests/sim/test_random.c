@@ -2,6 +2,7 @@
  * within their limits and none of the omitted faults. */
 #include "sim/help_pulse.h"
 #include "sim/scenario/verbs.h"
+#include "sim/search/random/fault_kinds.h"
 #include "sim/search/random/random.h"
 #include "sim/search/random/random_in.h"
 
@@ -108,17 +109,17 @@ START_TEST(kinds_left_out)
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct random_ask ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
-        uint64_t kinds = random_any.kinds_of(&ask);
+        kind_set kinds = random_any.kinds_of(&ask);
 
-        ck_assert_str_eq(random_any.kinds[21], "starve");
-        ck_assert((kinds >> 21 & 1) == 0);
+        ck_assert_str_eq(random_any.kinds[KIND_MEMORY], "starve");
+        ck_assert(!kind_set_has(kinds, KIND_MEMORY));
         seen += (uint32_t)(kinds & 1);
         ask.omit = kinds;
-        ck_assert_uint_eq(random_any.kinds_of(&ask), 0);
+        ck_assert(random_any.kinds_of(&ask) == 0);
         scenario_drop(world(&ask));
         ck_assert(!has("crash") && !has("isolate") && !has("delay ") && !has("eio"));
         ask.omit = 1;
-        ck_assert_uint_eq(random_any.kinds_of(&ask), kinds & ~1ull);
+        ck_assert(random_any.kinds_of(&ask) == (kinds & ~BIT(CRASH)));
     }
     ck_assert_uint_gt(seen, SEEDS / 10);
 }
@@ -180,14 +181,14 @@ static uint32_t profile_of(const char *name)
     return profile;
 }
 
-static uint64_t kind_of(const char *name)
+static kind_set kind_of(const char *name)
 {
     uint32_t kind = 0;
 
     while (strcmp(random_any.kinds[kind], name) != 0) {
         kind++;
     }
-    return 1ull << kind;
+    return kind_set_of(kind);
 }
 
 /* In how many worlds of five servers do these words occur? */
@@ -272,8 +273,8 @@ START_TEST(except_covers_the_stronger_forms)
     ck_assert_uint_gt(count_worlds("all", "tear"), 0);
     guest.worlds = (const char *const[]){"cluster pulse", "except power", NULL};
     ck_assert_uint_eq(count_worlds("all", "tear"), 0);
-    ck_assert_uint_eq(random_omit_stronger(&guest, kind_of("dup")),
-                      kind_of("dup") | kind_of("late-dup"));
+    ck_assert(random_omit_stronger(&guest, kind_of("dup")) ==
+              (kind_of("dup") | kind_of("late-dup")));
 }
 END_TEST
 

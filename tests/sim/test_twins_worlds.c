@@ -205,7 +205,7 @@ START_TEST(test_enumerated_worlds_find_only_the_small_quorum)
     ask.with = "quorum=2";
     ck_assert_uint_ge(count_violations(&ask, 48), 3); /* n1 has the twin, and is on both sides */
     ask.first_round = 1;
-    ask.omit = 1ull << index_of(random_any.kinds, "twin");
+    ask.omit = kind_set_of(index_of(random_any.kinds, "twin"));
     ck_assert_uint_eq(count_violations(&ask, 48), 0);
 }
 END_TEST
@@ -219,7 +219,7 @@ START_TEST(test_random_worlds_find_only_the_small_quorum)
     ck_assert_uint_ge(count_violations(&ask, 100), 5);
     ask = ask_for("quorum=2");
     ck_assert_uint_ge(count_violations(&ask, 100), 5);
-    ask.omit = 1ull << index_of(random_any.kinds, "twin");
+    ask.omit = kind_set_of(index_of(random_any.kinds, "twin"));
     ck_assert_uint_eq(count_violations(&ask, 100), 0);
 }
 END_TEST
@@ -234,7 +234,7 @@ START_TEST(test_every_random_world_is_valid)
         guest.byzantine = seed % 3 == 0 ? NULL : vote_guest.byzantine;
         ask.seed = seed;
         ask.faulty = (uint32_t)(seed % 5 == 0 ? 7 : 0);
-        ask.omit = seed % 7 == 0 ? 1ull << index_of(random_any.kinds, "twin") : 0;
+        ask.omit = seed % 7 == 0 ? kind_set_of(index_of(random_any.kinds, "twin")) : 0;
         scenario_drop(write_world(&ask));
     }
 }

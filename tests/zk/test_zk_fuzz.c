@@ -169,7 +169,7 @@ START_TEST(profiles_have_their_faults_and_no_others)
 }
 END_TEST
 
-static uint64_t bit_of(const char *kind)
+static kind_set bit_of(const char *kind)
 {
     uint32_t bit = 0;
 
@@ -177,7 +177,7 @@ static uint64_t bit_of(const char *kind)
         bit++;
         ck_assert_ptr_nonnull(zk_fuzz.kinds[bit]);
     }
-    return 1ull << bit;
+    return kind_set_of(bit);
 }
 
 /* The number of lines of `again` that are not in `text`. */
@@ -208,7 +208,7 @@ START_TEST(kinds_can_be_left_out)
             struct random_ask ask = {.seed = seed, .profile = ZK_FUZZ_ALL};
 
             ask.omit = bit_of(rows[row].kind);
-            ck_assert_uint_eq(zk_fuzz.kinds_of(&ask) & ask.omit, 0);
+            ck_assert((zk_fuzz.kinds_of(&ask) & ask.omit) == 0);
             write_world(&ask, &worlds.text);
             ck_assert(!has(&worlds, rows[row].words));
             ask.omit = 0;
@@ -229,14 +229,14 @@ START_TEST(kinds_that_conflict_never_meet)
         {"power", "lie-fsync"}, {"tear", "fail-fsync"}, {"reconfig", "wipe"},
         {"reconfig", "damage"}, {"alone", "old-disk"},  {"decay", "tear"},
         {"decay", "full"},      {"decay", "alone"},     {"rare-load", "pressure"}};
-    uint64_t seen = 0;
+    kind_set seen = 0;
 
     for (uint64_t seed = 1; seed <= 20000; seed++) {
-        const uint64_t kinds =
+        const kind_set kinds =
             zk_fuzz.kinds_of(&(struct random_ask){.seed = seed, .profile = ZK_FUZZ_ALL});
 
         for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
-            const uint64_t both = bit_of(pairs[i][0]) | bit_of(pairs[i][1]);
+            const kind_set both = bit_of(pairs[i][0]) | bit_of(pairs[i][1]);
 
             ck_assert_msg((kinds & both) != both, "seed %u has %s and %s", (unsigned)seed,
                           pairs[i][0], pairs[i][1]);

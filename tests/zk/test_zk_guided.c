@@ -75,7 +75,7 @@ END_TEST
 /* A calm world would replace the other features. */
 static struct draws_edit not_calm(void)
 {
-    const uint64_t calm = kind_word_find(zk_fuzz.kinds, span_text("calm"));
+    const kind_set calm = kind_word_find(&zk_fuzz, span_text("calm"));
     const struct random_rarity *rarity = zk_fuzz.rarities;
 
     while (rarity->kinds != calm) {

@@ -68,19 +68,19 @@ END_TEST
 /* ---- pairs ---- */
 
 #define SEEDS    4000u
-#define FEATURES 128u /* the kinds of faults, and then the sections */
+#define FEATURES (KINDS_MAX + 64) /* the kinds of faults, and then the sections */
 
 struct pairs {
     uint32_t worlds[FEATURES][FEATURES];
 };
 
-static void count_world(struct pairs *pairs, uint64_t kinds, uint64_t sections)
+static void count_world(struct pairs *pairs, kind_set kinds, uint64_t sections)
 {
     uint32_t present[FEATURES];
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < FEATURES; i++) {
-        if (((i < 64 ? kinds : sections) >> i % 64 & 1) != 0) {
+        if (kind_set_has(i < KINDS_MAX ? kinds : sections, i % KINDS_MAX)) {
             present[count++] = i;
         }
     }
@@ -113,7 +113,7 @@ static void count_pairs(struct random_ask ask, enum random_part_streams streams,
 
 static const char *name_of(const struct random_maker *maker, uint32_t feature)
 {
-    return feature < 64 ? maker->kinds[feature] : maker->parts[feature - 64].name;
+    return feature < KINDS_MAX ? maker->kinds[feature] : maker->parts[feature - KINDS_MAX].name;
 }
 
 static const char *const profiles[] = {"all", "byzantine"};
@@ -159,7 +159,7 @@ START_TEST(pairs_occur_as_often_as_chance_predicts)
                 ck_abort_msg("%u worlds have %s and %s, instead of about %u", found.worlds[i][j],
                              name_of(maker, i), name_of(maker, j), expected.worlds[i][j]);
             }
-            frequent += i >= 64 && expected.worlds[i][j] >= 100 ? 1 : 0;
+            frequent += i >= KINDS_MAX && expected.worlds[i][j] >= 100 ? 1 : 0;
             noticed += differ(planted.worlds[i][j], expected.worlds[i][j]) ? 1 : 0;
         }
     }

@@ -1,4 +1,5 @@
 #include "sim/search/random/dense_system.h"
+#include "sim/search/random/fault_kinds.h"
 
 /* The index of the name, or that of the final NULL. */
 static uint32_t index_of(const char *const *names, const char *name)
@@ -9,20 +10,6 @@ static uint32_t index_of(const char *const *names, const char *name)
         index++;
     }
     return index;
-}
-
-static uint64_t translate(uint64_t kinds, const char *const *from, const char *const *to)
-{
-    uint64_t result = 0;
-
-    for (uint32_t i = 0; from[i] != NULL; i++) {
-        if ((kinds >> i & 1) != 0) {
-            const uint32_t index = index_of(to, from[i]);
-
-            result |= to[index] != NULL ? 1ull << index : 0;
-        }
-    }
-    return result;
 }
 
 bool dense_request_make(const struct random_ask *ask, struct dense_request *request)
@@ -41,12 +28,6 @@ bool dense_request_make(const struct random_ask *ask, struct dense_request *requ
     request->ask.guest = &request->guest;
     request->ask.request = request;
     request->ask.profile = index_of(random_any.profiles, maker->profiles[ask->profile]);
-    request->ask.omit =
-        ~translate(request->system.kinds & ~ask->omit, maker->kinds, random_any.kinds);
+    request->ask.omit = ask->omit | ~(request->system.kinds & fault_kinds_for(maker->systems));
     return random_any.profiles[request->ask.profile] != NULL;
-}
-
-uint64_t dense_request_own_kinds(const struct dense_request *request, uint64_t kinds)
-{
-    return translate(kinds, random_any.kinds, request->original->guest->maker->kinds);
 }

@@ -1,7 +1,7 @@
 /* dense_system.h - dense worlds for a guest that has a generator of its own.
  *
  * That generator describes its system, and the generator of all guests writes the episodes and the
- * calibration runs. The two match their profiles and their kinds of faults by name. */
+ * calibration runs. The two match their profiles by name. */
 #ifndef SIM_SEARCH_RANDOM_DENSE_SYSTEM_H
 #define SIM_SEARCH_RANDOM_DENSE_SYSTEM_H
 
@@ -11,7 +11,7 @@
 
 /* The guest must have the role `leader`, the condition `leader ready` and the state `leading`. */
 struct dense_system {
-    uint64_t kinds;           /* of its own generator, which its programs can take */
+    kind_set kinds;           /* of its own generator, which its programs can take */
     const char *const *lines; /* a template, like guest->worlds */
     /* Add the options and the lines that depend on the programs. */
     void (*write_setup)(const struct random_ask *ask, struct world_text *text);
@@ -34,7 +34,5 @@ struct dense_request {
 
 /* False if the guest describes no system for these programs and this profile. */
 bool dense_request_make(const struct random_ask *ask, struct dense_request *request);
-/* The kinds of the guest's own generator that have the names of these. */
-uint64_t dense_request_own_kinds(const struct dense_request *request, uint64_t kinds);
 
 #endif

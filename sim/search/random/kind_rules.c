@@ -1,48 +1,43 @@
 #include "sim/search/random/kind_rules.h"
 
-static bool has_kind(uint64_t kinds, uint32_t kind)
-{
-    return (kinds >> kind & 1) != 0;
-}
-
 /* A kind cannot stay without one that it needs. */
-static uint64_t remove_kinds(const struct kind_rule *rules, uint32_t count, uint64_t kinds,
-                             uint64_t removed)
+static kind_set remove_kinds(const struct kind_rule *rules, uint32_t count, kind_set kinds,
+                             kind_set removed)
 {
     for (uint32_t kind = 0; kind < count; kind++) {
-        kinds &= (rules[kind].needs & removed) != 0 ? ~(1ull << kind) : UINT64_MAX;
+        kinds &= (rules[kind].needs & removed) != 0 ? ~kind_set_of(kind) : KINDS_EVERY;
     }
     return kinds & ~removed;
 }
 
-uint64_t kind_rules_apply(const struct kind_rule *rules, uint32_t count, uint64_t kinds,
+kind_set kind_rules_apply(const struct kind_rule *rules, uint32_t count, kind_set kinds,
                           struct draws *draws)
 {
     for (uint32_t kind = 0; kind < count; kind++) {
-        kinds |= has_kind(kinds, kind) ? rules[kind].needs : 0;
+        kinds |= kind_set_has(kinds, kind) ? rules[kind].needs : 0;
     }
     for (uint32_t kind = count; kind-- > 0;) { /* the later rows are the rarer kinds */
-        if (has_kind(kinds, kind) && rules[kind].displaces != 0) {
+        if (kind_set_has(kinds, kind) && rules[kind].displaces != 0) {
             kinds = remove_kinds(rules, count, kinds, rules[kind].displaces);
         }
     }
     for (uint32_t kind = 0; kind < count; kind++) {
-        const uint64_t others = rules[kind].conflicts;
+        const kind_set others = rules[kind].conflicts;
         const bool stays = others == 0 || draws_one_in(draws, 2);
 
-        if (has_kind(kinds, kind) && (kinds & others) != 0) {
-            kinds = remove_kinds(rules, count, kinds, stays ? others : 1ull << kind);
+        if (kind_set_has(kinds, kind) && (kinds & others) != 0) {
+            kinds = remove_kinds(rules, count, kinds, stays ? others : kind_set_of(kind));
         }
     }
     return kinds;
 }
 
-uint64_t kind_rules_omit(const struct kind_rule *rules, uint32_t count, uint64_t omit)
+kind_set kind_rules_omit(const struct kind_rule *rules, uint32_t count, kind_set omit)
 {
-    uint64_t all = omit;
+    kind_set all = omit;
 
     for (uint32_t kind = 0; kind < count; kind++) {
-        all |= ((rules[kind].needs | rules[kind].uses) & omit) != 0 ? 1ull << kind : 0;
+        all |= ((rules[kind].needs | rules[kind].uses) & omit) != 0 ? kind_set_of(kind) : 0;
     }
     return all;
 }

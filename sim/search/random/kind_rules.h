@@ -5,19 +5,20 @@
 #define SIM_SEARCH_RANDOM_KIND_RULES_H
 
 #include "sim/search/random/draws.h"
+#include "sim/search/random/kind_set.h"
 
 struct kind_rule {
-    uint64_t needs;     /* a world with this kind gets these too, and omits it with them */
-    uint64_t uses;      /* its lines contain these faults, so it is omitted with them */
-    uint64_t conflicts; /* a world keeps either this kind or these, by a random choice */
-    uint64_t displaces; /* a world with this kind loses these */
+    kind_set needs;     /* a world with this kind gets these too, and omits it with them */
+    kind_set uses;      /* its lines contain these faults, so it is omitted with them */
+    kind_set conflicts; /* a world keeps either this kind or these, by a random choice */
+    kind_set displaces; /* a world with this kind loses these */
 };
 
 /* Turn any set into one that obeys the `count` rules. It draws one value for each row with a
  * conflict, from the present stream. */
-uint64_t kind_rules_apply(const struct kind_rule *rules, uint32_t count, uint64_t kinds,
+kind_set kind_rules_apply(const struct kind_rule *rules, uint32_t count, kind_set kinds,
                           struct draws *draws);
 /* The kinds `omit`, and those that need or use them. */
-uint64_t kind_rules_omit(const struct kind_rule *rules, uint32_t count, uint64_t omit);
+kind_set kind_rules_omit(const struct kind_rule *rules, uint32_t count, kind_set omit);
 
 #endif

@@ -1,18 +1,16 @@
-/* kind_words.h - the words of `--omit` and `except`: kinds of faults, and the verbs of scenarios.
- *
- * `kinds` is the list of a generator's kinds, ended by NULL (random_maker.kinds). */
+/* kind_words.h - the words of `--omit` and `except`: kinds of faults, and verbs. */
 #ifndef SIM_SEARCH_RANDOM_KIND_WORDS_H
 #define SIM_SEARCH_RANDOM_KIND_WORDS_H
 
-#include "base/text.h"
+#include "sim/search/random/random.h"
 
-#define KIND_WORDS_MAX 128u /* each kind, and one verb for it */
+#define KIND_WORDS_MAX (2 * KINDS_MAX) /* each kind, and one verb for it */
 
 /* The bit of the kind with this name, or else of the verb's own kind; 0 if there is neither. */
-uint64_t kind_word_find(const char *const *kinds, struct span word);
+kind_set kind_word_find(const struct random_maker *maker, struct span word);
 /* For a word that was not found: if it is a verb, append why it is refused, and return true. */
-bool kind_word_explain(const char *const *kinds, struct span word, struct text *why);
+bool kind_word_explain(const struct random_maker *maker, struct span word, struct text *why);
 /* List every word that kind_word_find accepts, and then NULL. */
-void kind_words_list(const char *const *kinds, const char *words[KIND_WORDS_MAX + 1]);
+void kind_words_list(const struct random_maker *maker, const char *words[KIND_WORDS_MAX + 1]);
 
 #endif

@@ -11,7 +11,7 @@
 
 static const struct {
     const char *name;
-    uint64_t kinds;
+    kind_set kinds;
     uint32_t classes;
     bool needs_peers;
 } faults[PAIR_FAULTS] = {
@@ -51,7 +51,7 @@ enum pair_fault pair_fault_of(const struct scn_action *action)
 
 void pairs_list(const struct random_ask *ask, struct calibration *calibration)
 {
-    const uint64_t allowed = random_aimed_kinds(ask);
+    const kind_set allowed = random_aimed_kinds(ask);
 
     for (uint32_t i = 0; i < calibration->kind_count; i++) {
         struct event_kind *kind = &calibration->kinds[i];

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "sim/search/random/kind_set.h"
 #include "sim/support/traits.h"
 #include "sim/world/impact.h"
 
@@ -29,7 +30,7 @@ struct random_ask {
     uint64_t seed;    /* above 0 */
     uint32_t profile; /* index into maker->profiles */
     uint32_t servers; /* ZooKeeper voters; 0: chosen at random from 1, 3 and 5 */
-    uint64_t omit;    /* kinds of faults to leave out; the world stays the same otherwise */
+    kind_set omit;    /* kinds of faults to leave out; the world stays the same otherwise */
     const char *with; /* words for the cluster line, which override random ones; or NULL */
     /* The number of Byzantine servers in a world that has any. 0: chosen at random from 1 to the
      * number that the guest tolerates, and at least 1. */
@@ -50,7 +51,7 @@ struct random_rarity {
     const struct random_part *choice; /* the feature is enabled if its value `nth` is 0 */
     uint32_t nth;
     uint32_t weight;                      /* how often to try it, relative to the others */
-    uint64_t kinds;                       /* the kinds of faults that it enables, if any */
+    kind_set kinds;                       /* the kinds of faults that it enables, if any */
     const struct random_part *details[2]; /* the parts that choose its details; or NULL */
 };
 
@@ -74,9 +75,10 @@ struct random_maker {
     const struct random_purpose *purposes; /* by profile */
     uint32_t usual;                        /* index of the default profile */
     const char *const *kinds; /* fault names, ended by NULL; bit i of a set stands for name i */
+    uint32_t systems;         /* the FOR_ bits of fault_kinds.h */
     const struct random_part *parts;
     uint32_t part_count;
-    uint64_t (*kinds_of)(const struct random_ask *ask); /* the fault kinds in this world */
+    kind_set (*kinds_of)(const struct random_ask *ask); /* the fault kinds in this world */
     /* Write the world into `out` (cleared first) as a scenario file, to be run with the same
      * seed. */
     void (*write)(const struct random_ask *ask, struct bytes *out);
@@ -85,7 +87,7 @@ struct random_maker {
     const char *const *guards;
     /* The kinds that are behaviours of Byzantine nodes: the rows of the table of `sim fuzz`. Each
      * must work when all the others are omitted. With all of them omitted, no node is Byzantine. */
-    uint64_t behaviours;
+    kind_set behaviours;
     const struct random_rarity *rarities;
     uint32_t rarity_count;
     /* Append the lines that test whether the cluster of `scenario`, which was not generated, has
@@ -105,8 +107,10 @@ bool random_template_warning(const struct guest *guest, struct text *why);
 /* True if an `except` line of the guest's template, or one of the traits, excludes the kind of
  * fault with this name. */
 bool random_is_excepted(const struct guest *guest, const struct traits *traits, const char *kind);
+/* Those of maker->kinds that its systems can have. */
+kind_set random_known_kinds(const struct random_maker *maker);
 /* Like maker->kinds_of, but also for the dense worlds that a maker does not write itself. */
-uint64_t random_kinds_of(const struct random_ask *ask);
+kind_set random_kinds_of(const struct random_ask *ask);
 /* Is this world a series of episodes, which needs ask->calibration? */
 bool random_is_dense(const struct random_ask *ask);
 /* Its dense worlds are Byzantine, and follow the decisions of the servers. */
@@ -114,7 +118,7 @@ bool random_tests_locking(const struct random_ask *ask);
 /* Can these worlds have twins that the generator of all guests adds? */
 bool random_wants_twins(const struct random_ask *ask);
 /* The kinds `omit` and their stronger forms: `late-dup` is one of `dup`. */
-uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit);
+kind_set random_omit_stronger(const struct guest *guest, kind_set omit);
 /* Append the lines of ask->base for the time after the faults, which are its `within` lines, or all
  * the others. Its `run` line is left out, since that gives the duration of the faults. */
 void random_put_base(const struct scenario *base, bool late, struct bytes *out);

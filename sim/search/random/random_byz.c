@@ -330,7 +330,7 @@ static void put_amnesia(const struct tactic *tactic)
 /* A message that a line makes passes only the lines below it. In this order, relayed messages can
  * be altered, echoes stay true to their receiver, and both can be multiplied. */
 static const struct {
-    enum kind kind;
+    uint32_t kind;
     uint64_t most;
     void (*put)(const struct tactic *tactic);
 } tactics[] = {
@@ -371,9 +371,10 @@ void random_write_byz(void *context)
     for (uint32_t i = 0; i < ARRAY_COUNT(tactics); i++) {
         uint64_t count;
 
-        random_part_enter_variant(&world->draws, PART_TACTICS, tactics[i].kind);
+        random_part_enter_variant(&world->draws, PART_TACTICS,
+                                  kind_order_place(&world->order, tactics[i].kind));
         count = draws_spread(&world->draws, 1, tactics[i].most);
-        while (random_has(world, 1ull << tactics[i].kind) && count-- > 0) {
+        while (random_has(world, kind_set_of(tactics[i].kind)) && count-- > 0) {
             struct tactic tactic = tactic_begin(&attack);
 
             tactics[i].put(&tactic);

@@ -46,7 +46,7 @@ const struct guest_record *tactic_first_phase(const struct tactic *tactic)
 
 void random_choose_lock(struct world *world)
 {
-    const uint64_t exploits = BIT(EQUIVOCATE) | BIT(CERTIFICATE) | BIT(COPY) | BIT(AMNESIA);
+    const kind_set exploits = BIT(EQUIVOCATE) | BIT(CERTIFICATE) | BIT(COPY) | BIT(AMNESIA);
     const struct guest *guest = world->guest;
 
     random_part_enter(&world->draws, PART_LOCK_CHOICE);

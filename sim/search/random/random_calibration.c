@@ -13,7 +13,7 @@
 #define RETURN_MS     4000u
 
 struct fixed_outage {
-    uint64_t kinds;
+    kind_set kinds;
     const char *begin, *end;
 };
 /* Each run has the first of its rows that is allowed. A power loss closes no connection, so it
@@ -25,7 +25,7 @@ static const struct fixed_outage outages[CALIBRATION_RUNS][2] = {
      {BIT(PAUSE), "pause <focus>", "resume all"}},
 };
 
-static const struct fixed_outage *outage_of(uint64_t run, uint64_t kinds)
+static const struct fixed_outage *outage_of(uint64_t run, kind_set kinds)
 {
     for (uint32_t i = 0; i < 2; i++) {
         if ((outages[run][i].kinds & ~kinds) == 0) {
@@ -35,7 +35,7 @@ static const struct fixed_outage *outage_of(uint64_t run, uint64_t kinds)
     return NULL;
 }
 
-uint64_t random_calibration_kinds(const struct random_ask *ask, uint64_t allowed)
+kind_set random_calibration_kinds(const struct random_ask *ask, kind_set allowed)
 {
     const struct fixed_outage *outage = outage_of(ask->seed - CALIBRATION_SEED, allowed);
 

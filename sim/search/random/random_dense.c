@@ -22,6 +22,10 @@
 #define PACE_OPERATOR      6u
 #define CALM_RATE          12u /* operations per second, as in the calibration */
 #define PACE_CALM_MAX      24u
+/* The CPU time of a world, in operations. Even without any, each failover time costs heartbeats,
+ * elections and restarts. */
+#define WORLD_COST 1200u
+#define IDLE_COST  25u
 
 #define KINDS_CALM   (KINDS_CRASH | BIT(PAUSE) | BIT(CUT) | BIT(BREAK) | KINDS_DISK)
 #define KINDS_OUTAGE (BIT(CRASH) | BIT(POWER) | BIT(CUT))
@@ -43,15 +47,16 @@ bool random_is_busy(const struct world *world)
     return world->form == FORM_DENSE && world->style == STYLE_MIXED && pace_of(world) == PACE_BUSY;
 }
 
-uint64_t random_dense_kinds(struct world *world, uint64_t all)
+kind_set random_dense_kinds(struct world *world, kind_set all)
 {
-    uint64_t kinds = BIT(EPISODE) | BIT(EVENT) | (random_is_busy(world) ? BIT(STALL) : 0);
+    kind_set kinds = BIT(EPISODE) | BIT(EVENT) | (random_is_busy(world) ? BIT(STALL) : 0);
 
     random_part_enter(&world->draws, PART_DENSE_KINDS);
-    for (uint32_t kind = 0; kind < KIND_ACTION; kind++) {
-        const uint64_t eighths = (KINDS_OUTAGE >> kind & 1) != 0 ? 7 : 5;
+    for (uint32_t place = 0; place < kind_order_place(&world->order, KIND_ACTION); place++) {
+        const uint32_t kind = world->order.kinds[place];
+        const uint64_t eighths = kind_set_has(KINDS_OUTAGE, kind) ? 7 : 5;
 
-        kinds |= draws_below(&world->draws, 8) < eighths ? KINDS_DENSE & 1ull << kind : 0;
+        kinds |= draws_below(&world->draws, 8) < eighths ? KINDS_DENSE & kind_set_of(kind) : 0;
     }
     if (world->style != STYLE_MIXED) {
         kinds = BIT(EPISODE) | KINDS_CALM;
@@ -63,7 +68,7 @@ uint64_t random_dense_kinds(struct world *world, uint64_t all)
     if ((kinds & all & (BIT(CRASH) | BIT(CUT))) == 0) {
         kinds |= BIT(CRASH) | BIT(CUT) | BIT(PAUSE);
     }
-    return kinds & all & ((kinds & all & BIT(POWER)) == 0 ? ~BIT(TEAR) : UINT64_MAX);
+    return kinds & all & ((kinds & all & BIT(POWER)) == 0 ? ~BIT(TEAR) : KINDS_EVERY);
 }
 
 /* ---- the plan ---- */
@@ -120,7 +125,7 @@ static struct plan plan_of(struct world *world)
         plan.operations = CALM_RATE * plan.failover_ms / 1000;
         plan.operations = plan.operations < PACE_CALM_MAX ? plan.operations : PACE_CALM_MAX;
     }
-    plan.length_ms = plan.failover_ms * 1200 / (plan.operations + 25);
+    plan.length_ms = plan.failover_ms * WORLD_COST / (plan.operations + IDLE_COST);
     plan.length_ms /= random_has_transactions(world) ? TXN_COST : 1;
     plan.length_ms = plan.length_ms < LENGTH_MAX_MS ? plan.length_ms : LENGTH_MAX_MS;
     if (has_run_line(world)) {

@@ -10,7 +10,7 @@
 #include "sim/search/random/random_world.h"
 
 /* ---- random_dense.c ---- */
-uint64_t random_dense_kinds(struct world *world, uint64_t all);
+kind_set random_dense_kinds(struct world *world, kind_set all);
 /* It has many concurrent requests, which races between threads need. */
 bool random_is_busy(const struct world *world);
 /* `line` is the `workload` line of the template, which this one replaces. */
@@ -32,7 +32,7 @@ void random_write_survival(struct world *world);
 bool random_write_restart(struct world *world);
 
 /* ---- random_calibration.c ---- */
-uint64_t random_calibration_kinds(const struct random_ask *ask, uint64_t allowed);
+kind_set random_calibration_kinds(const struct random_ask *ask, kind_set allowed);
 /* Its sequence then ends at calm_ms at the latest. */
 void random_write_calibration(struct world *world);
 

@@ -8,31 +8,13 @@
 
 /* ---- one fault at one event ---- */
 
-/* Each # is the duration. */
-static const struct random_row triggered[] = {
-    {BIT(CUT), "partition self | {peer, rest} for #ms\n"},
-    {BIT(CUT), "partition {self, peer} | rest for #ms\n"},
-    {BIT(CUT), "cut self -> everyone for #ms\n"},
-    {BIT(CUT), "cut everyone -> self for #ms\n"},
-    {BIT(HOLD), "hold self <-> everyone for #ms\n"},
-    {BIT(BREAK), "break self <-> everyone\n"},
-    {BIT(DISK_ERROR), "eio self for #ms\n"},
-    {BIT(DISK_FULL), "full self for #ms\n"},
-    {BIT(DISK_STUCK), "stuck self for #ms\n"},
-    {BIT(DISK_SLOW), "slow self [1ms..30ms]..[40ms..800ms] for #ms\n"},
-    {BIT(SYNC_FAILS), "fail-fsync self for #ms\n"},
-    {BIT(CLOCK_JUMP), "jump self [+|-][10ms..10m]\n"},
-    {BIT(CLOCK_DRIFT), "drift self [+|-][100..50000]ppm for #ms\n"},
-    {BIT(CLOCK_STOPS), "freeze-clock self for #ms\n"},
-};
-
 /* Only servers are struck: a client has no disk, and its clock measures the protocol. */
 static void put_triggered(struct world *world, uint64_t at_ms)
 {
-    const struct random_row *row = random_choose_row(world, triggered, ARRAY_COUNT(triggered));
+    const struct fault_choice fault = random_choose_fault(world, USE_TRIGGERED);
     uint64_t for_ms = draws_spread(&world->draws, 20, 4000);
 
-    if (row == NULL || (row->kinds & ~world->kinds) != 0) {
+    if (fault.form == NULL || !kind_set_has(world->kinds, fault.kind)) {
         return;
     }
     for_ms = for_ms < (world->calm_ms - at_ms) / 2 ? for_ms : (world->calm_ms - at_ms + 1) / 2;
@@ -40,7 +22,8 @@ static void put_triggered(struct world *world, uint64_t at_ms)
     random_put_moment(world);
     /* The repairs do not end a clock fault, so it must be over by then. */
     random_put_until(world, world->calm_ms - for_ms, draws_spread(&world->draws, 1, 20));
-    (void)random_put_if(world, 0, row->words, &for_ms);
+    world->focus = span_text("self");
+    random_put_fault(world, fault.form, for_ms);
 }
 
 /* A power loss in the middle of a write. */

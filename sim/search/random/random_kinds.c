@@ -1,4 +1,5 @@
 /* random_kinds.c - chooses the kinds of faults of a world, from its profile and its template. */
+#include "base/array.h"
 #include "sim/byzantine.h"
 #include "sim/scenario/faults.h"
 #include "sim/scenario/scenario.h"
@@ -8,6 +9,9 @@
 #define SCATTERED_EVERY 4u /* of the seeds of programs that have no calm worlds */
 
 const char *const random_kind_names[] = {
+#define FAULT(id, text, ...) text,
+#include "sim/search/random/fault_kinds.def"
+#undef FAULT
 #define X(name, text, ...) text,
     KIND_MAP(X)
 #undef X
@@ -16,35 +20,78 @@ const char *const random_kind_names[] = {
 const char *const random_profile_names[] = {"quiet",    "network", "crash",     "disk",
                                             "clock",    "all",     "byzantine", "damage",
                                             "mutation", "twins",   NULL};
-static const uint64_t profile_kinds[PROFILES] = {
-    [PROFILE_NETWORK] = KINDS_LINK | KINDS_POST | KINDS_STRAGGLE,
-    [PROFILE_CRASH] = KINDS_CRASH | BIT(BURST) | BIT(PAUSE) | BIT(MEMORY) | BIT(SUCCESSION),
-    [PROFILE_DISK] = KINDS_DISK | KINDS_CRASH | BIT(BURST),
-    [PROFILE_CLOCK] = KINDS_CLOCK | BIT(PAUSE) | BIT(STALL),
-    [PROFILE_ALL] = ((1ull << KIND_COUNT) - 1) & ~KINDS_LIES & ~BIT(ROUND_CUT) & ~KINDS_DAMAGE,
-    [PROFILE_BYZANTINE] =
-        KINDS_LIES | BIT(ROUND_CUT) | KINDS_LINK | KINDS_POST | KINDS_CRASH | BIT(PAUSE),
-    [PROFILE_DAMAGE] = KINDS_DAMAGE | BIT(CRASH) | BIT(EVENT) | BIT(PAUSE) | BIT(CUT),
-    [PROFILE_MUTATION] = KINDS_MUTATION | BIT(ROUND_CUT),
-    [PROFILE_TWINS] = BIT(TWIN) | BIT(ROUND_CUT),
+static const struct fault_profile profiles[PROFILES] = {
+    [PROFILE_NETWORK] = {IN_NETWORK, 0},
+    [PROFILE_CRASH] = {IN_CRASH, 0},
+    [PROFILE_DISK] = {IN_DISK, 0},
+    [PROFILE_CLOCK] = {IN_CLOCK, 0},
+    [PROFILE_ALL] = {IN_USUAL, BIT(MEMBERSHIP)},
+    [PROFILE_BYZANTINE] = {0, KINDS_LIES | BIT(ROUND_CUT) | KINDS_LINK | KINDS_POST | KINDS_CRASH |
+                                  BIT(PAUSE)},
+    [PROFILE_DAMAGE] = {IN_LOSS, BIT(CRASH) | BIT(EVENT) | BIT(PAUSE) | BIT(CUT)},
+    [PROFILE_MUTATION] = {0, KINDS_MUTATION | BIT(ROUND_CUT)},
+    [PROFILE_TWINS] = {0, BIT(TWIN) | BIT(ROUND_CUT)},
 };
 
+/* The documented seeds depend on this order. A new kind needs no entry. */
+static const uint8_t first_kinds[] = {
+    KIND_CRASH,       KIND_EVENT,     KIND_POWER,      KIND_TEAR,       KIND_PAUSE,
+    KIND_CUT,         KIND_HOLD,      KIND_BREAK,      KIND_SLOW_LINK,  KIND_LATE,
+    KIND_LOSE,        KIND_DOUBLE,    KIND_REORDER,    KIND_DISK_ERROR, KIND_DISK_FULL,
+    KIND_DISK_STUCK,  KIND_DISK_SLOW, KIND_SYNC_FAILS, KIND_CLOCK_JUMP, KIND_CLOCK_DRIFT,
+    KIND_CLOCK_STOPS, KIND_MEMORY,    KIND_LIE,        KIND_REPLAY,     KIND_WITHHOLD,
+    KIND_NOISE,       KIND_BUGGIFY,   KIND_STRAGGLER,  KIND_LATE_COPY,  KIND_BURST,
+    KIND_DAMAGE,      KIND_WIPE,      KIND_OLD_DISK,   KIND_SYNC_LIES};
+
+#define KINDS_DELAY (BIT(LATE) | BIT(SLOW_LINK) | BIT(REORDER))
+
 static const struct kind_row rows[KIND_COUNT] = {
-#define X(name, text, ...) {__VA_ARGS__},
+    [KIND_TEAR] = {.rule.needs = BIT(POWER)},
+    /* After a failed sync, the restarted process can still read the data, and cannot know that a
+     * power loss would remove it. */
+    [KIND_SYNC_FAILS] = {.rule.displaces = BIT(POWER)},
+    /* Lost data is rare, since such a server takes no part in finding other bugs. */
+    [KIND_SYNC_LIES] = {.rule.uses = BIT(POWER), .sixths = 1},
+    [KIND_WIPE] = {.sixths = 1},
+    [KIND_OLD_DISK] = {.sixths = 1},
+    [KIND_DAMAGE] = {.sixths = 1},
+    [KIND_BUGGIFY] = {.word = "buggify", .sixths = 3},
+    [KIND_STRAGGLER] = {.rule.uses = KINDS_DELAY, .sixths = 3},
+    [KIND_LATE_COPY] = {.rule.uses = KINDS_DELAY | BIT(DOUBLE), .sixths = 3},
+    [KIND_BURST] = {.rule.uses = BIT(CRASH) | BIT(EVENT), .sixths = 3},
+    [KIND_SUCCESSION] = {.rule.uses = BIT(EVENT), .sixths = 1},
+    [KIND_MEMBERSHIP] = {.sixths = 3},
+    [KIND_STALL] = {.apart = true},
+    [KIND_EPISODE] = {.apart = true},
+    [KIND_ACTION] = {.apart = true},
+    [KIND_UPGRADE] = {.apart = true},
+#define X(name, text, ...) [KIND_##name] = {__VA_ARGS__},
     KIND_MAP(X)
 #undef X
 };
 
+kind_set random_basic_kinds(void)
+{
+    kind_set kinds = 0;
+
+    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+        const struct kind_row *row = &rows[kind];
+
+        kinds |= row->sixths == 0 && row->weight == 0 && !row->apart ? kind_set_of(kind) : 0;
+    }
+    return kinds;
+}
+
 /* The kinds of `wanted` displace no others. */
-static void list_rules(uint64_t wanted, struct kind_rule rules[KIND_COUNT])
+static void list_rules(kind_set wanted, struct kind_rule rules[KIND_COUNT])
 {
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
         rules[kind] = rows[kind].rule;
-        rules[kind].displaces = (wanted >> kind & 1) != 0 ? 0 : rules[kind].displaces;
+        rules[kind].displaces = kind_set_has(wanted, kind) ? 0 : rules[kind].displaces;
     }
 }
 
-static uint64_t with_stronger(uint64_t kinds)
+static kind_set with_stronger(kind_set kinds)
 {
     struct kind_rule rules[KIND_COUNT];
 
@@ -52,14 +99,14 @@ static uint64_t with_stronger(uint64_t kinds)
     return kind_rules_omit(rules, KIND_COUNT, kinds);
 }
 
-uint64_t random_omit_stronger(const struct guest *guest, uint64_t omit)
+kind_set random_omit_stronger(const struct guest *guest, kind_set omit)
 {
     return random_maker_of(guest) == &random_any ? with_stronger(omit) : omit;
 }
 
 /* ---- the template's `except` and `also` lines ---- */
 
-#define KINDS_ALSO (KINDS_DAMAGE | BIT(SYNC_FAILS))
+#define KINDS_ALSO (KINDS_LOSS | BIT(SYNC_FAILS))
 
 /* The words after `head` in a line that begins with it; otherwise NULL. */
 static const char *words_after(const struct guest *guest, const char *line, const char *head)
@@ -113,10 +160,10 @@ bool random_membership_verbs(const struct guest *guest, const char *verbs[2])
 
 /* The kinds in all lines that begin with `head`. `unknown` gets the first word that names none of
  * `allowed`. */
-static uint64_t listed(const struct guest *guest, const char *head, uint64_t allowed,
+static kind_set listed(const struct guest *guest, const char *head, kind_set allowed,
                        struct span *unknown)
 {
-    uint64_t kinds = 0;
+    kind_set kinds = 0;
 
     *unknown = (struct span){0};
     for (const char *const *line = guest->worlds; *line != NULL; line++) {
@@ -124,7 +171,7 @@ static uint64_t listed(const struct guest *guest, const char *head, uint64_t all
 
         while (word != NULL && *word != 0) {
             struct span name = span_make(word, strcspn(word, " ,\r"));
-            uint64_t kind = kind_word_find(random_kind_names, name);
+            kind_set kind = kind_word_find(&random_any, name);
 
             if ((kind & allowed) != 0) {
                 kinds |= kind;
@@ -149,10 +196,10 @@ bool random_template_warning(const struct guest *guest, struct text *why)
                       "take the name of a node, as in `membership add remove`");
         return true;
     }
-    (void)listed(guest, "except", UINT64_MAX, &unknown);
+    (void)listed(guest, "except", KINDS_EVERY, &unknown);
     if (scn_verb_find(unknown) != NULL) {
         text_str(why, "`except` in the `worlds` template: ");
-        return kind_word_explain(random_kind_names, unknown, why);
+        return kind_word_explain(&random_any, unknown, why);
     }
     if (unknown.len > 0) {
         text_str(why, "`except` in the `worlds` template names an unknown kind of fault: \"");
@@ -171,25 +218,25 @@ bool random_template_warning(const struct guest *guest, struct text *why)
 
 /* ---- choosing ---- */
 
-static uint64_t excepted(const struct guest *guest, const struct traits *traits)
+static kind_set excepted(const struct guest *guest, const struct traits *traits)
 {
-    uint64_t named = listed(guest, "except", UINT64_MAX, &(struct span){0});
-    uint64_t kinds = 0;
+    kind_set named = listed(guest, "except", KINDS_EVERY, &(struct span){0});
+    kind_set kinds = 0;
 
+    named |= traits->has_apache ? fault_kinds_breaking_apache() : 0;
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
-        named |= rows[kind].breaks_apache && traits->has_apache ? 1ull << kind : 0;
-        kinds |= (rows[kind].part_of & named) != 0 ? 1ull << kind : 0;
+        kinds |= (rows[kind].part_of & named) != 0 ? kind_set_of(kind) : 0;
     }
     return kinds | with_stronger(named);
 }
 
 bool random_is_excepted(const struct guest *guest, const struct traits *traits, const char *kind)
 {
-    uint64_t kinds = random_maker_of(guest) == &random_any ? excepted(guest, traits) : 0;
+    kind_set kinds = random_maker_of(guest) == &random_any ? excepted(guest, traits) : 0;
 
     for (uint32_t i = 0; i < KIND_COUNT; i++) {
         if (strcmp(random_kind_names[i], kind) == 0) {
-            return (kinds >> i & 1) != 0;
+            return kind_set_has(kinds, i);
         }
     }
     return false;
@@ -220,12 +267,12 @@ static uint32_t offers_of(const struct random_ask *ask)
            (random_has_own_faults(ask) ? 0u : HAS_NO_OWN_FAULTS);
 }
 
-static uint64_t kinds_of_profile(const struct random_ask *ask)
+static kind_set kinds_of_profile(const struct random_ask *ask)
 {
-    uint64_t kinds = profile_kinds[ask->profile];
+    kind_set kinds = fault_kinds_in(profiles[ask->profile].common) | profiles[ask->profile].further;
 
     if (ask->profile == PROFILE_ALL || ask->profile == PROFILE_DISK) {
-        kinds |= listed(ask->guest, "also", KINDS_DAMAGE, &(struct span){0});
+        kinds |= listed(ask->guest, "also", KINDS_LOSS, &(struct span){0});
     }
     if ((ask->profile >= PROFILE_NETWORK && ask->profile <= PROFILE_ALL) ||
         random_tests_locking(ask)) {
@@ -238,18 +285,26 @@ static uint64_t kinds_of_profile(const struct random_ask *ask)
     return kinds | (ask->profile == PROFILE_QUIET ? 0 : BIT(BUGGIFY));
 }
 
+static kind_set kinds_of_system(const struct random_ask *ask)
+{
+    return fault_kinds_for(ask->traits.has_programs ? FOR_PROGRAMS : FOR_GUESTS) | KINDS_LIES |
+           BIT(ROUND_CUT);
+}
+
 /* The kinds that can occur in a world of this guest and profile. */
-static uint64_t possible(const struct random_ask *ask)
+static kind_set possible(const struct random_ask *ask)
 {
     const uint32_t offers = offers_of(ask);
-    uint64_t kinds = kinds_of_profile(ask) & ~excepted(ask->guest, &ask->traits);
+    kind_set kinds =
+        kinds_of_profile(ask) & kinds_of_system(ask) & ~excepted(ask->guest, &ask->traits);
 
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
         const struct kind_row *row = &rows[kind];
+        const uint32_t only_if = kind < FAULT_KINDS ? fault_kinds[kind].only_if : row->only_if;
 
-        if ((row->only_if & ~offers) != 0 ||
+        if ((only_if & ~offers) != 0 ||
             (row->word != NULL && scenario_guest_has_setup(ask->guest, row->word))) {
-            kinds &= ~(1ull << kind);
+            kinds &= ~kind_set_of(kind);
         }
     }
     return kinds;
@@ -279,7 +334,7 @@ enum dense_style random_style_of_seed(const struct random_ask *ask, uint64_t see
     return style == STYLE_OPERATOR && !has_operator ? STYLE_WALK : style;
 }
 
-uint64_t random_aimed_kinds(const struct random_ask *ask)
+kind_set random_aimed_kinds(const struct random_ask *ask)
 {
     struct dense_request request;
 
@@ -289,9 +344,9 @@ uint64_t random_aimed_kinds(const struct random_ask *ask)
 
 static enum world_form form_of(const struct random_ask *ask)
 {
-    const uint64_t kinds = possible(ask) & ~ask->omit;
+    const kind_set kinds = possible(ask) & ~ask->omit;
     const bool locking = random_tests_locking(ask);
-    const uint64_t outages = locking ? BIT(ROUND_CUT) : BIT(CRASH) | BIT(CUT) | BIT(PAUSE);
+    const kind_set outages = locking ? BIT(ROUND_CUT) : BIT(CRASH) | BIT(CUT) | BIT(PAUSE);
 
     if (ask->rounds > 0 || (kinds & BIT(EPISODE)) == 0 || (kinds & outages) == 0) {
         return FORM_SCATTERED;
@@ -323,14 +378,14 @@ bool random_is_dense(const struct random_ask *ask)
 /* `basic` applies to a row without a share of its own. */
 static uint64_t sixths_of(const struct world *world, uint32_t kind, uint64_t basic)
 {
-    if (world->ask->profile == PROFILE_DAMAGE && (KINDS_DAMAGE >> kind & 1) != 0) {
+    if (world->ask->profile == PROFILE_DAMAGE && kind_set_has(KINDS_LOSS, kind)) {
         return 3;
     }
     return rows[kind].sixths != 0 ? rows[kind].sixths : basic;
 }
 
 /* A sparse world has either one wave or bursts, and the kinds that they build on. */
-static uint64_t make_sparse(struct world *world, uint64_t kinds, uint64_t all)
+static kind_set make_sparse(struct world *world, kind_set kinds, kind_set all)
 {
     bool bursts = (kinds & KINDS_STRAGGLE) == 0 ||
                   ((kinds & BIT(BURST)) != 0 && draws_one_in(&world->draws, 2));
@@ -341,22 +396,23 @@ static uint64_t make_sparse(struct world *world, uint64_t kinds, uint64_t all)
 
 /* Behaviours hide each other: a node whose messages are all rejected cannot equivocate. So most
  * worlds have only a few. */
-static uint64_t choose_behaviours(struct world *world, uint64_t all)
+static kind_set choose_behaviours(struct world *world, kind_set all)
 {
-    uint64_t kinds = 0;
+    kind_set kinds = 0;
     uint64_t count;
 
     random_part_enter(&world->draws, PART_BEHAVIOURS);
     count = draws_between(&world->draws, 1, 5);
     for (uint64_t i = 0; i < count; i++) {
-        uint64_t chosen = 0;
+        kind_set chosen = 0;
         uint64_t sum = 0;
 
         for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
-            uint64_t weight = ((all & ~kinds) >> kind & 1) != 0 ? rows[kind].weight : 0;
+            uint64_t weight = kind_set_has(all & ~kinds, kind) ? rows[kind].weight : 0;
 
             sum += weight;
-            chosen = weight > 0 && draws_below(&world->draws, sum) < weight ? 1ull << kind : chosen;
+            chosen =
+                weight > 0 && draws_below(&world->draws, sum) < weight ? kind_set_of(kind) : chosen;
         }
         kinds |= chosen;
     }
@@ -368,27 +424,29 @@ static uint64_t choose_behaviours(struct world *world, uint64_t all)
 }
 
 /* Some worlds have few kinds of faults, others many, and one in sixteen has none. */
-static uint64_t choose_scattered(struct world *world, uint64_t all)
+static kind_set choose_scattered(struct world *world, kind_set all)
 {
-    const uint64_t basic = all & (BIT(LIE) - 1);
-    uint64_t kinds = 0;
+    const kind_set basic = all & random_basic_kinds();
+    kind_set kinds = 0;
     uint64_t usual;
     bool none;
 
     random_part_enter(&world->draws, PART_KINDS);
     none = draws_one_in(&world->draws, 16);
     usual = draws_between(&world->draws, 1, 4);
-    for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
+    for (uint32_t place = 0; place < world->order.count; place++) {
+        const uint32_t kind = world->order.kinds[place];
+
         if (rows[kind].weight == 0 && !rows[kind].apart &&
             draws_below(&world->draws, 6) < sixths_of(world, kind, usual)) {
-            kinds |= all & 1ull << kind;
+            kinds |= all & kind_set_of(kind);
         }
     }
     if ((kinds & basic & ~(BIT(POWER) | BIT(TEAR))) == 0 && (all & KINDS_LIES) == 0) {
         kinds |= basic;
     }
-    if (world->ask->profile == PROFILE_DAMAGE && (kinds & KINDS_DAMAGE) == 0) {
-        kinds |= all & KINDS_DAMAGE;
+    if (world->ask->profile == PROFILE_DAMAGE && (kinds & KINDS_LOSS) == 0) {
+        kinds |= all & KINDS_LOSS;
     }
     kinds = none ? 0 : kinds | choose_behaviours(world, all);
     random_part_enter(&world->draws, PART_SPARSE);
@@ -410,48 +468,50 @@ static uint64_t choose_scattered(struct world *world, uint64_t all)
 }
 
 /* Its partitions come with resets and delays in either profile. */
-static uint64_t choose_for_locking(struct world *world, uint64_t all)
+static kind_set choose_for_locking(struct world *world, kind_set all)
 {
-    const uint64_t links =
+    const kind_set links =
         (BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK)) & ~excepted(world->guest, &world->ask->traits);
-    uint64_t kinds = BIT(EPISODE) | BIT(ROUND_CUT) | BIT(CRASH) | BIT(TWIN);
+    kind_set kinds = BIT(EPISODE) | BIT(ROUND_CUT) | BIT(CRASH) | BIT(TWIN);
 
     random_part_enter(&world->draws, PART_KINDS);
     kinds |= draws_one_in(&world->draws, 2) ? BIT(POWER) : 0;
     if ((all & BIT(AMNESIA)) != 0 && draws_one_in(&world->draws, 3)) {
         kinds |= BIT(AMNESIA);
-        kinds &= draws_one_in(&world->draws, 3) ? UINT64_MAX : ~BIT(TWIN);
+        kinds &= draws_one_in(&world->draws, 3) ? KINDS_EVERY : ~BIT(TWIN);
     }
     return (kinds & all) | links;
 }
 
 /* Each world has some of the operator's kinds, since one may repair what another has broken. */
-static uint64_t choose_actions(struct world *world, uint64_t offered)
+static kind_set choose_actions(struct world *world, kind_set offered)
 {
-    uint64_t kinds = 0;
+    kind_set kinds = 0;
 
     random_part_enter(&world->draws, PART_ACTION_KINDS);
-    for (uint64_t rest = offered; rest != 0; rest &= rest - 1) {
+    for (kind_set rest = offered; rest != 0; rest &= rest - 1) {
         kinds |= draws_one_in(&world->draws, 3) ? 0 : rest & -rest;
     }
     return kinds == 0 ? offered : kinds;
 }
 
 /* A stronger form of an omitted kind stays, so that a finding can show which one it needs. */
-static uint64_t without(uint64_t kinds, uint64_t omit)
+static kind_set without(kind_set kinds, kind_set omit)
 {
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
-        kinds &= (rows[kind].rule.needs & omit) != 0 ? ~(1ull << kind) : UINT64_MAX;
+        kinds &= (rows[kind].rule.needs & omit) != 0 ? ~kind_set_of(kind) : KINDS_EVERY;
     }
     return kinds & ~omit;
 }
 
 void random_choose_kinds(struct world *world)
 {
-    const uint64_t all = possible(world->ask);
+    const kind_set all = possible(world->ask);
     struct kind_rule rules[KIND_COUNT];
-    uint64_t kinds;
+    kind_set kinds;
 
+    world->order =
+        kind_order_make(first_kinds, ARRAY_COUNT(first_kinds), kinds_of_system(world->ask));
     world->form = form_of(world->ask);
     if (world->form == FORM_DENSE && has_calm_worlds(world->ask)) {
         world->style = random_style_of_seed(world->ask, world->ask->seed);

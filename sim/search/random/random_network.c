@@ -141,7 +141,7 @@ static void put_disruption(struct world *world, uint64_t at_ms, uint64_t for_ms)
 
 /* The generator does not know how long the protocol takes to move on, so each wave has a
  * length of its own. Half of the waves have both kinds of stragglers, if the world has both. */
-static void put_wave(struct world *world, uint64_t kinds, uint64_t at_ms)
+static void put_wave(struct world *world, kind_set kinds, uint64_t at_ms)
 {
     static const char *const links[] = {"everyone -> <focus>", "everyone -> <focus>",
                                         "<focus> -> everyone", "<focus> <-> everyone",
@@ -159,7 +159,9 @@ static void put_wave(struct world *world, uint64_t kinds, uint64_t at_ms)
     at_ms = world->calm_ms / 6 + at_ms * (room_ms - length_ms) / world->calm_ms;
     kinds |= draws_one_in(&world->draws, 2) || world->sparse ? KINDS_STRAGGLE : 0;
     random_choose_focus(world);
-    for (uint64_t kind = BIT(STRAGGLER); kind <= BIT(LATE_COPY); kind <<= 1) {
+    for (uint32_t i = 0; i < 2; i++) {
+        const kind_set kind = i == 0 ? BIT(STRAGGLER) : BIT(LATE_COPY);
+
         if ((kinds & kind) == 0) {
             continue;
         }

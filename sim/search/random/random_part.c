@@ -20,14 +20,11 @@ static struct random_part_audit *audit_of(const struct draws *draws)
 
 static bool has_variants(const struct random_part *part)
 {
-    return part->variants != 0 || part->per_kind != 0;
+    return part->variants != 0;
 }
 
 static bool has_variant(const struct random_part *part, uint64_t variant)
 {
-    if (part->per_kind != 0) {
-        return variant < 64 && (part->per_kind >> variant & 1) != 0;
-    }
     return variant == 0 || variant < part->variants;
 }
 
@@ -112,7 +109,7 @@ uint64_t random_part_fixed(const struct draws *draws, uint32_t part, uint64_t nt
 
 static bool belongs_in(const struct random_part *part, const struct random_part_world *world)
 {
-    const uint64_t kinds = part->despite_omit ? world->drawn : world->kinds;
+    const kind_set kinds = part->despite_omit ? world->drawn : world->kinds;
 
     return (kinds & part->needs) == part->needs &&
            (part->needs_any == 0 || (kinds & part->needs_any) != 0) &&

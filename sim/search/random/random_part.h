@@ -11,6 +11,7 @@
 #define SIM_SEARCH_RANDOM_RANDOM_PART_H
 
 #include "sim/search/random/draws.h"
+#include "sim/search/random/kind_set.h"
 
 #define RANDOM_PARTS_MAX 128u
 #define RANDOM_ITEM_BITS 8u
@@ -20,14 +21,13 @@ struct random_part {
     const char *name; /* unique; the worlds of seeds and of corpus files depend on it */
 
     /* Each variant has a stream of its own, and so has each of its items. */
-    uint32_t variants; /* one for each client, round, ...; 0: only variant 0 */
-    uint64_t per_kind; /* or one for each of these kinds of faults */
+    uint32_t variants; /* one for each client, round or kind; 0: only variant 0 */
     uint32_t items;    /* the most faults of a variant, each of which can be omitted alone */
     bool fixed;        /* it uses only random_part_fixed */
 
-    uint64_t needs;     /* the world has all these kinds of faults, */
-    uint64_t needs_any; /* and one of these, unless there are none, */
-    uint64_t excludes;  /* and none of these */
+    kind_set needs;     /* the world has all these kinds of faults, */
+    kind_set needs_any; /* and one of these, unless there are none, */
+    kind_set excludes;  /* and none of these */
     bool despite_omit;  /* omitted kinds count too, so that its other choices stay the same */
     uint32_t when;      /* the world has all these properties of its generator, */
     uint32_t unless;    /* and none of these */
@@ -40,7 +40,7 @@ struct random_part_world {
     void *context;
     struct draws *draws;
     const struct bytes *out;
-    uint64_t kinds, drawn; /* after and before some were omitted */
+    kind_set kinds, drawn; /* after and before some were omitted */
     uint32_t properties;
 };
 

@@ -151,10 +151,13 @@ static void put_power(void *context)
 
 static void put_words(struct world *world, const char *words, const uint64_t *numbers)
 {
-    static const struct template_placeholder placeholders[] = {
-        {"server", put_server}, {"name", put_named},
-
-        {"link", put_link},     {"focus", put_focus}, {"power", put_power}, {0}};
+    static const struct template_placeholder placeholders[] = {{"server", put_server},
+                                                               {"name", put_named},
+                                                               {"target", put_focus},
+                                                               {"link", put_link},
+                                                               {"focus", put_focus},
+                                                               {"power", put_power},
+                                                               {0}};
 
     template_put(&(struct template){&world->draws, world->out, placeholders, world}, words,
                  numbers);
@@ -165,7 +168,7 @@ void random_put(struct world *world, const char *words)
     put_words(world, words, NULL);
 }
 
-struct bytes *random_keep_if(struct world *world, uint64_t kinds)
+struct bytes *random_keep_if(struct world *world, kind_set kinds)
 {
     struct bytes *out = world->out;
 
@@ -173,7 +176,7 @@ struct bytes *random_keep_if(struct world *world, uint64_t kinds)
     return out;
 }
 
-bool random_put_if(struct world *world, uint64_t kinds, const char *words, const uint64_t *numbers)
+bool random_put_if(struct world *world, kind_set kinds, const char *words, const uint64_t *numbers)
 {
     struct bytes *out = random_keep_if(world, kinds);
 
@@ -256,6 +259,18 @@ void random_put_until(struct world *world, uint64_t until_ms, uint64_t nth)
 }
 
 /* ---- choosing faults ---- */
+
+struct fault_choice random_choose_fault(struct world *world, enum fault_use use)
+{
+    return fault_choose(&world->draws,
+                        &(struct fault_wish){use, world->drawn, .order = &world->order});
+}
+
+void random_put_fault(struct world *world, const struct fault_form *form, uint64_t for_ms)
+{
+    random_put(world, form->words);
+    put_words(world, for_ms == 0 || form->end == END_NONE ? "\n" : " for #ms\n", &for_ms);
+}
 
 const struct random_row *random_choose_row(struct world *world, const struct random_row *rows,
                                            uint32_t count)

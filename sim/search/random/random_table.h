@@ -26,7 +26,7 @@ enum {
       .write = write_buggify)                                                                      \
     X(TWINS, "twins", .needs_any = BIT(TWIN) | BIT(ROUND_CUT), .despite_omit = true,               \
       .unless = WORLD_LOCKS, .write = random_write_twins)                                          \
-    X(FAULTS, "faults", .per_kind = BIT(LIE) - 1, .items = 8, .unless = WORLD_SPARSE,              \
+    X(FAULTS, "faults", .variants = KINDS_MAX, .items = 8, .unless = WORLD_SPARSE,                 \
       .write = random_write_faults)                                                                \
     X(PARTITIONS, "partitions", .items = 4, .needs = BIT(CUT), .when = WORLD_SEVERAL_SERVERS,      \
       .unless = WORLD_SPARSE, .write = random_write_partitions)                                    \
@@ -47,7 +47,7 @@ enum {
       .unless = WORLD_SPARSE, .write = random_write_torn_writes)                                   \
     X(TRIGGERS, "triggers", .when = WORLD_TRIGGERS, .unless = WORLD_SPARSE,                        \
       .write = random_write_triggers)                                                              \
-    X(DAMAGE, "damage", .items = 6, .needs_any = KINDS_DAMAGE, .write = random_write_damage)       \
+    X(DAMAGE, "damage", .items = 6, .needs_any = KINDS_LOSS, .write = random_write_damage)         \
     X(ATTACK, "attack", .write = random_write_byz)                                                 \
     /* choices inside those sections */                                                            \
     X(TWIN_BIRTH, "twin-birth")                                                                    \
@@ -57,7 +57,7 @@ enum {
     X(TRIGGERED_FAULTS, "triggered-faults", .items = 4)                                            \
     X(MINORITY, "minority")                                                                        \
     X(LOCK, "lock")                                                                                \
-    X(TACTICS, "tactics", .per_kind = KINDS_MUTATION)                                              \
+    X(TACTICS, "tactics", .variants = KINDS_MAX)                                                   \
     /* the kinds of faults */                                                                      \
     X(KINDS, "kinds")                                                                              \
     X(SPARSE, "sparse")                                                                            \

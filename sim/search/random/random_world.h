@@ -17,14 +17,13 @@
 #define KINDS_CRASH (BIT(CRASH) | BIT(EVENT) | BIT(POWER) | BIT(TEAR))
 #define KINDS_LINK  (BIT(CUT) | BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK) | BIT(LATE))
 #define KINDS_POST  (BIT(LOSE) | BIT(DOUBLE) | BIT(REORDER))
-#define KINDS_DISK \
-    (BIT(DISK_ERROR) | BIT(DISK_FULL) | BIT(DISK_STUCK) | BIT(DISK_SLOW) | BIT(SYNC_FAILS))
 #define KINDS_CLOCK (BIT(CLOCK_JUMP) | BIT(CLOCK_DRIFT) | BIT(CLOCK_STOPS))
-#define KINDS_MUTATION \
-    (BIT(LIE) | BIT(REPLAY) | BIT(WITHHOLD) | BIT(NOISE) | (BIT(TWIN) - BIT(ALTER)))
+#define KINDS_MUTATION                                                                           \
+    (BIT(LIE) | BIT(REPLAY) | BIT(WITHHOLD) | BIT(NOISE) | BIT(ALTER) | BIT(EQUIVOCATE) |        \
+     BIT(COPY) | BIT(CERTIFICATE) | BIT(IMPERSONATE) | BIT(ECHO) | BIT(RELAY) | BIT(DUPLICATE) | \
+     BIT(LAG) | BIT(AMNESIA))
 #define KINDS_LIES     (KINDS_MUTATION | BIT(TWIN))
 #define KINDS_STRAGGLE (BIT(STRAGGLER) | BIT(LATE_COPY))
-#define KINDS_DAMAGE   (BIT(DAMAGE) | BIT(WIPE) | BIT(OLD_DISK) | BIT(SYNC_LIES))
 #define KINDS_OPERATOR (BIT(ACTION) | BIT(MEMBERSHIP) | BIT(UPGRADE))
 
 enum profile {
@@ -65,6 +64,7 @@ struct world {
     const struct random_ask *ask;
     const struct guest *guest;
     struct draws draws;
+    struct kind_order order;
     struct world_text text;
     struct bytes *out; /* the member that takes the next words */
     /* Words for the `workload` and `fuzz` lines, each after a space. Those may be the user's,
@@ -73,7 +73,7 @@ struct world {
     bool has_cluster;                /* the options of a `cluster` line are in `text` */
     uint64_t deadlines_ms;           /* of the `within` lines after the faults */
     const struct scenario *scenario; /* the lines before the faults */
-    uint64_t kinds, drawn;           /* fault kinds in use; and before `omit` was applied */
+    kind_set kinds, drawn;           /* fault kinds in use; and before `omit` was applied */
     bool triggers;       /* faults may wait for events: the kind `event` was not ruled out */
     bool sparse;         /* it has only one wave or only bursts, which other faults would disturb */
     uint64_t calm_ms;    /* when the faults end */
@@ -106,7 +106,7 @@ static inline struct random_operator random_operator_of(struct world *world)
 }
 
 /* True if the world has one of these kinds. */
-static inline bool random_has(const struct world *world, uint64_t kinds)
+static inline bool random_has(const struct world *world, kind_set kinds)
 {
     return (world->kinds & kinds) != 0;
 }
@@ -148,9 +148,11 @@ extern const char *const random_profile_names[];
 /* True if the guest has a generator of its own, but this one writes the world, for `request`. */
 bool random_takes_over(const struct random_ask *ask, struct dense_request *request);
 /* The kinds of faults that calm worlds aim at events. */
-uint64_t random_aimed_kinds(const struct random_ask *ask);
+kind_set random_aimed_kinds(const struct random_ask *ask);
 enum dense_style random_style_of_seed(const struct random_ask *ask, uint64_t seed);
-/* Set `form`, `style`, `kinds`, `drawn`, `triggers` and `sparse`. */
+/* The kinds that a scattered world chooses alike, and injects at independent times. */
+kind_set random_basic_kinds(void);
+/* Set `order`, `form`, `style`, `kinds`, `drawn`, `triggers` and `sparse`. */
 void random_choose_kinds(struct world *world);
 /* True for a template line that lists kinds of faults, and is not copied into the world. */
 bool random_lists_kinds(const struct guest *guest, const char *line);
@@ -161,15 +163,15 @@ bool random_membership_verbs(const struct guest *guest, const char *verbs[2]);
 /* Print a template (template.h) with these placeholders:
  *   <server>  by name or role      <link>   two processes and a direction, or both
  *   <focus>   world->focus         <power>  " power", or nothing
- *   <name>    a server by name */
+ *   <name>    a server by name     <target> the same as <focus>, for fault_kinds.def */
 void random_put(struct world *world, const char *words);
 /* Like random_put, with each # replaced by the next of `numbers`. Returns false, and prints
  * nothing, if the world lacks one of `kinds`. */
-bool random_put_if(struct world *world, uint64_t kinds, const char *words, const uint64_t *numbers);
+bool random_put_if(struct world *world, kind_set kinds, const char *words, const uint64_t *numbers);
 #define NUMBERS(...) ((const uint64_t[]){__VA_ARGS__})
 /* Let the next words count only if the world has all these kinds. The caller then restores `out`
  * from the result. */
-struct bytes *random_keep_if(struct world *world, uint64_t kinds);
+struct bytes *random_keep_if(struct world *world, kind_set kinds);
 /* Append a complete line of the user or of the template. A `cluster` line becomes options. */
 void random_copy_line(struct world *world, struct span line);
 void random_put_name(struct world *world, uint64_t index);
@@ -192,9 +194,14 @@ void random_choose_focus(struct world *world);
 /* Move a random choice of `count` servers to the front of `order`, which gets all of them. */
 void random_choose_servers(struct world *world, uint32_t count, uint8_t order[PROCESSES_MAX]);
 
+/* One of the forms for this use, of the kinds that were drawn for this world. */
+struct fault_choice random_choose_fault(struct world *world, enum fault_use use);
+/* Print it for the focus, and end the line. With a duration of 0, the caller must end it. */
+void random_put_fault(struct world *world, const struct fault_form *form, uint64_t for_ms);
+
 /* The words of a fault, and the kinds that a world needs for it. */
 struct random_row {
-    uint64_t kinds;
+    kind_set kinds;
     const char *words;
 };
 /* One of the rows whose kinds were drawn for this world; NULL if there is none. */

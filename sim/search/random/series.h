@@ -84,10 +84,10 @@ void series_begin_action(struct series *series);
 void series_put_action(struct series *series, const char *words, uint64_t number);
 
 /* The row may be NULL. Returns its kinds. */
-uint64_t series_put_row(struct series *series, const struct random_row *row, uint64_t for_ms);
+kind_set series_put_row(struct series *series, const struct random_row *row, uint64_t for_ms);
 
 struct outage {
-    uint64_t kinds; /* 0: the world has no outages */
+    kind_set kinds; /* 0: the world has no outages */
     uint64_t began_ms;
 };
 /* With `clean`, it is one that survives= covers. */

@@ -18,7 +18,7 @@ void series_put_action(struct series *series, const char *words, uint64_t number
     draws_put(series->world->out, "\n");
 }
 
-uint64_t series_put_row(struct series *series, const struct random_row *row, uint64_t for_ms)
+kind_set series_put_row(struct series *series, const struct random_row *row, uint64_t for_ms)
 {
     if (row == NULL) {
         return 0;

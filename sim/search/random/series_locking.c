@@ -117,7 +117,7 @@ static void put_words(struct episode *episode, const char *words, const uint64_t
 }
 
 /* `words` must make no random choice, so that omitting a kind changes no other line. */
-static void put_action(struct episode *episode, uint64_t kinds, const char *words,
+static void put_action(struct episode *episode, kind_set kinds, const char *words,
                        const uint64_t *numbers)
 {
     if ((episode->world->kinds & kinds) == kinds) {

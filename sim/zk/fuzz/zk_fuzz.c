@@ -13,6 +13,9 @@ static const char *const profile_names[ZK_FUZZ_PROFILES + 1] = {
 #define FUZZ_KIND 0x7a6b66757a7aull
 
 static const char *const kind_names[] = {
+#define FAULT(id, text, ...) text,
+#include "sim/search/random/fault_kinds.def"
+#undef FAULT
 #define X(name, text) text,
     KIND_MAP(X)
 #undef X
@@ -40,14 +43,14 @@ uint64_t fuzz_spread(struct fuzz *fuzz, uint64_t low, uint64_t high)
     return draws_spread(&fuzz->draws, low, high);
 }
 
-bool fuzz_has(const struct fuzz *fuzz, uint64_t kinds)
+bool fuzz_has(const struct fuzz *fuzz, kind_set kinds)
 {
     return (fuzz->kinds & kinds) != 0;
 }
 
-bool fuzz_had(const struct fuzz *fuzz, enum kind kind)
+bool fuzz_had(const struct fuzz *fuzz, uint32_t kind)
 {
-    return (fuzz->drawn >> kind & 1) != 0;
+    return kind_set_has(fuzz->drawn, kind);
 }
 
 uint64_t fuzz_servers(const struct fuzz *fuzz)
@@ -111,7 +114,7 @@ static struct fuzz fuzz_begin(const struct random_ask *ask, struct bytes *out)
     return fuzz;
 }
 
-static uint64_t kinds_of(const struct random_ask *ask)
+static kind_set kinds_of(const struct random_ask *ask)
 {
     return fuzz_begin(ask, NULL).kinds;
 }
@@ -140,7 +143,7 @@ static void write_world(const struct random_ask *ask, struct bytes *out)
     world_text_init(&world, out->mem);
     fuzz.world = &world;
     fuzz.config = &config;
-    if (fuzz_has(&fuzz, 1ull << KIND_CALM)) {
+    if (fuzz_has(&fuzz, BIT(CALM))) {
         fuzz_write_calm(&fuzz);
     } else {
         for (uint32_t part = 0; part < PART_COUNT; part++) {
@@ -158,18 +161,14 @@ static const char *const guards[] = {"expendable", "forgive", "allow-fork", NULL
 
 /* The choices of draw_rare_kinds, fuzz_chooses_sasl, fuzz_write_recipes and fuzz_write_mixed. */
 static const struct random_rarity rarities[] = {
-    {ROW(RARE_KINDS), RARE_SETTINGS, .weight = 12, 1ull << KIND_SETTINGS, {ROW(SETTINGS)}},
-    {ROW(RARE_KINDS),
-     RARE_LOAD,
-     .weight = 5,
-     1ull << KIND_RARE_LOAD,
-     {ROW(RARE_LOAD), ROW(RARE_WORKLOAD)}},
-    {ROW(RARE_KINDS), RARE_ALONE, .weight = 1, 1ull << KIND_ALONE, {ROW(ALONE)}},
-    {ROW(RARE_KINDS), RARE_DECAY, .weight = 2, 1ull << KIND_DECAY, {ROW(DECAY)}},
-    {ROW(RARE_KINDS), RARE_CALM, .weight = 8, 1ull << KIND_CALM, {ROW(THEME)}},
-    {ROW(RARE_KINDS), RARE_NAMES, .weight = 1, 1ull << KIND_NAMES, {ROW(NAMES)}},
-    {ROW(RARE_KINDS), RARE_PLANNED, .weight = 1, 1ull << KIND_PLANNED, {ROW(PLANNED)}},
-    {ROW(SASL_CHOICE), .weight = 2, 1ull << KIND_SASL, {ROW(SASL), ROW(SASL_SETTINGS)}},
+    {ROW(RARE_KINDS), RARE_SETTINGS, .weight = 12, BIT(SETTINGS), {ROW(SETTINGS)}},
+    {ROW(RARE_KINDS), RARE_LOAD, .weight = 5, BIT(RARE_LOAD), {ROW(RARE_LOAD), ROW(RARE_WORKLOAD)}},
+    {ROW(RARE_KINDS), RARE_ALONE, .weight = 1, BIT(ALONE), {ROW(ALONE)}},
+    {ROW(RARE_KINDS), RARE_DECAY, .weight = 2, BIT(DECAY), {ROW(DECAY)}},
+    {ROW(RARE_KINDS), RARE_CALM, .weight = 8, BIT(CALM), {ROW(THEME)}},
+    {ROW(RARE_KINDS), RARE_NAMES, .weight = 1, BIT(NAMES), {ROW(NAMES)}},
+    {ROW(RARE_KINDS), RARE_PLANNED, .weight = 1, BIT(PLANNED), {ROW(PLANNED)}},
+    {ROW(SASL_CHOICE), .weight = 2, BIT(SASL), {ROW(SASL), ROW(SASL_SETTINGS)}},
     {ROW(RECIPES), .weight = 1, .details = {ROW(RECIPES)}},
     {ROW(MIXED), .weight = 3, .details = {ROW(MIXED_FEATURES)}},
 };
@@ -184,6 +183,7 @@ const struct random_maker zk_fuzz = {
     .purposes = purposes,
     .usual = ZK_FUZZ_ALL,
     .kinds = kind_names,
+    .systems = FOR_ZOOKEEPER,
     .parts = parts,
     .part_count = PART_COUNT,
     .kinds_of = kinds_of,

@@ -166,7 +166,7 @@ static const char *put_field(struct fuzz *fuzz, const struct byz_field *fields, 
     return field->record;
 }
 
-static const char *put_byz(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
+static const char *put_byz(struct fuzz *fuzz, uint32_t kind, uint64_t faulty)
 {
     const char *record;
 
@@ -198,7 +198,7 @@ static const char *put_byz(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
 }
 
 /* A line with " to s1 from 3s until 5s, 4th", or a part of that. */
-static void put_line(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
+static void put_line(struct fuzz *fuzz, uint32_t kind, uint64_t faulty)
 {
     uint64_t from_ms = fuzz_below(fuzz, fuzz->faults_ms);
     uint64_t until_ms = from_ms + fuzz_spread(fuzz, 200, fuzz->faults_ms);
@@ -267,58 +267,57 @@ void fuzz_write_bad_client(void *context)
 
 /* ---- the world ---- */
 
-#define KINDS_OF_LEADERS                                                                \
-    (1ull << KIND_FALSE_SNAPSHOT | 1ull << KIND_FALSE_TRUNC | 1ull << KIND_EQUIVOCATE | \
-     1ull << KIND_SKIP | 1ull << KIND_EARLY_COMMIT)
+#define KINDS_OF_LEADERS \
+    (BIT(FALSE_SNAPSHOT) | BIT(FALSE_TRUNC) | BIT(EQUIVOCATE) | BIT(SKIP) | BIT(EARLY_COMMIT))
 
 void fuzz_choose_behaviours(struct fuzz *fuzz)
 {
     const struct random_ask *ask = fuzz->ask;
     /* An observer neither votes nor leads. */
-    const uint64_t of_observers =
-        KINDS_BEHAVIOURS & ~(1ull << KIND_TWIN | 1ull << KIND_BAD_CLIENT | KINDS_SCHEMES);
-    uint64_t from = KINDS_BEHAVIOURS;
+    const kind_set of_observers = KINDS_BEHAVIOURS & ~(BIT(TWIN) | BIT(BAD_CLIENT) | KINDS_SCHEMES);
+    kind_set from = KINDS_BEHAVIOURS;
     uint64_t who;
 
     random_part_enter(&fuzz->draws, PART_BEHAVIOURS);
-    fuzz->kinds &= ~KINDS_LIES & ~(1ull << KIND_RECONFIG);
-    fuzz->kinds |= fuzz_one_in(fuzz, 8) ? 1ull << KIND_RECONFIG : 0;
+    fuzz->kinds &= ~KINDS_LIES & ~BIT(RECONFIG);
+    fuzz->kinds |= fuzz_one_in(fuzz, 8) ? BIT(RECONFIG) : 0;
     who = fuzz_below(fuzz, 10);
     if (who == 0 && ask->faulty <= 1) {
-        fuzz->kinds |= 1ull << KIND_FAULTY_OBSERVER;
-        from = of_observers | 1ull << KIND_FALSE_SESSION | 1ull << KIND_AMNESIA;
+        fuzz->kinds |= BIT(FAULTY_OBSERVER);
+        from = of_observers | BIT(FALSE_SESSION) | BIT(AMNESIA);
     } else if (who >= 8 && ask->faulty == 0 && (ask->servers == 0 || ask->servers >= 5)) {
-        fuzz->kinds |= 1ull << KIND_TWO_FAULTY;
+        fuzz->kinds |= BIT(TWO_FAULTY);
     }
     for (uint64_t left = fuzz_between(fuzz, 1, 3); left > 0;) {
         /* Later kinds are left out, so that a new one does not change the documented seeds. */
-        uint64_t kind = 1ull << fuzz_below(fuzz, KIND_FAULTY_OBSERVER + 1);
+        const uint32_t places = kind_order_place(&fuzz->order, KIND_FAULTY_OBSERVER) + 1;
+        const kind_set kind = kind_set_of(fuzz->order.kinds[fuzz_below(fuzz, places)]);
 
         fuzz->kinds |= kind & from;
         left -= (kind & from) != 0 ? 1 : 0;
     }
-    fuzz->kinds |= fuzz_has(fuzz, 1ull << KIND_FALSE_CONFIG) ? 1ull << KIND_RECONFIG : 0;
+    fuzz->kinds |= fuzz_has(fuzz, BIT(FALSE_CONFIG)) ? BIT(RECONFIG) : 0;
 }
 
 void fuzz_choose_faulty(struct fuzz *fuzz)
 {
     const struct random_ask *ask = fuzz->ask;
     struct draws draws = fuzz->draws; /* the cluster line continues with its own stream */
-    uint32_t count = fuzz_has(fuzz, 1ull << KIND_TWO_FAULTY) ? 2 : 1;
+    uint32_t count = fuzz_has(fuzz, BIT(TWO_FAULTY)) ? 2 : 1;
 
     count = ask->faulty != 0 ? ask->faulty : count;
     fuzz->voters = fuzz->voters < 3 ? 3 : fuzz->voters;
-    if (ask->servers == 0 && (count > 1 || (fuzz->drawn >> KIND_TWO_FAULTY & 1) != 0)) {
+    if (ask->servers == 0 && (count > 1 || kind_set_has(fuzz->drawn, KIND_TWO_FAULTY))) {
         fuzz->voters = 5;
     }
-    fuzz->observers |= (uint32_t)(fuzz->drawn >> KIND_FAULTY_OBSERVER & 1);
+    fuzz->observers |= fuzz_had(fuzz, KIND_FAULTY_OBSERVER) ? 1u : 0u;
     random_part_enter(&draws, PART_FAULTY_SERVERS);
     /* The voter with the largest id is the first leader. */
     fuzz->liar = draws_between(&draws, 1, fuzz->voters);
     if (draws_below(&draws, 8) < ((fuzz->drawn & KINDS_OF_LEADERS) != 0 ? 7u : 2u)) {
         fuzz->liar = fuzz->voters;
     }
-    fuzz->liar = fuzz_has(fuzz, 1ull << KIND_FAULTY_OBSERVER) ? fuzz->voters + 1 : fuzz->liar;
+    fuzz->liar = fuzz_has(fuzz, BIT(FAULTY_OBSERVER)) ? fuzz->voters + 1 : fuzz->liar;
     fuzz->faulty = 1ull << fuzz->liar;
     count = count < fuzz->voters ? count : fuzz->voters - 1; /* the checks need an honest one */
     while ((uint32_t)__builtin_popcountll(fuzz->faulty) < count) {
@@ -326,12 +325,13 @@ void fuzz_choose_faulty(struct fuzz *fuzz)
     }
 }
 
-static void write_behaviour(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
+static void write_behaviour(struct fuzz *fuzz, uint32_t kind, uint64_t faulty)
 {
-    bool scheme = (KINDS_SCHEMES >> kind & 1) != 0;
+    bool scheme = kind_set_has(KINDS_SCHEMES, kind);
     uint64_t count;
 
-    random_part_enter_item(&fuzz->draws, PART_FORGERIES, kind, faulty);
+    random_part_enter_item(&fuzz->draws, PART_FORGERIES, kind_order_place(&fuzz->order, kind),
+                           faulty);
     count = fuzz_spread(fuzz, 1, scheme ? 2 : 6);
     for (uint64_t i = 0; i < count; i++) {
         if (scheme) {
@@ -347,12 +347,12 @@ void fuzz_write_forgeries(void *context)
     struct fuzz *fuzz = context;
 
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
-        if (!fuzz_has(fuzz, 1ull << kind & KINDS_FORGED)) {
+        if (!fuzz_has(fuzz, kind_set_of(kind) & KINDS_FORGED)) {
             continue;
         }
         for (uint64_t id = 1; id <= fuzz_servers(fuzz); id++) {
             if (fuzz_is_faulty(fuzz, id)) {
-                write_behaviour(fuzz, (enum kind)kind, id);
+                write_behaviour(fuzz, kind, id);
             }
         }
     }

@@ -44,7 +44,7 @@ void fuzz_expect(struct fuzz *fuzz, const char *line)
     fuzz_add(fuzz, WORLD_EXPECTATIONS, fuzz->exact ? line : "");
 }
 
-void fuzz_allow(struct fuzz *fuzz, uint64_t kinds)
+void fuzz_allow(struct fuzz *fuzz, kind_set kinds)
 {
     fuzz->drawn |= kinds;
     fuzz->kinds |= kinds & ~fuzz->ask->omit;
@@ -229,8 +229,7 @@ static void write_moved(struct fuzz *fuzz)
     fuzz_begin_timeline(fuzz);
     fuzz_print(fuzz, "at 0s     start <others>\nat 1s     start <focus>\n"
                      "on        <focus> notes overwrites\n");
-    fuzz_allow(fuzz, 1ull << KIND_CRASH | 1ull << KIND_POWER | 1ull << KIND_DISK_FULL |
-                         1ull << KIND_DISK_ERROR);
+    fuzz_allow(fuzz, BIT(CRASH) | BIT(POWER) | BIT(DISK_FULL) | BIT(DISK_ERROR));
     fuzz_put_links(fuzz, &limits, RECOVERY_DISK);
     /* A learner whose leader has lost power during the synchronisation waits for initLimit. */
     fuzz_print(fuzz, "at +5s    start all\nwithin #ms <expect> converged all\n",
@@ -388,7 +387,7 @@ static void put_further_faults(struct fuzz *fuzz)
         fuzz_put_event(fuzz, fuzz_spread(fuzz, 1, 8000));
         fuzz->scene.focus = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
         fuzz->client = 0;
-        fuzz_allow(fuzz, 1ull << KIND_CRASH); /* as `event` does */
+        fuzz_allow(fuzz, BIT(CRASH)); /* as `event` does */
         if (fuzz_one_in(fuzz, 2)) {
             fuzz_put_links(fuzz, &limits, RECOVERY_ELECTION);
         }
@@ -402,15 +401,15 @@ static void put_further_faults(struct fuzz *fuzz)
 
 void fuzz_write_calm(struct fuzz *fuzz)
 {
-    const uint64_t kinds = fuzz->kinds;
-    const uint64_t drawn = fuzz->drawn;
+    const kind_set kinds = fuzz->kinds;
+    const kind_set drawn = fuzz->drawn;
     const struct theme *theme;
 
     random_part_enter(&fuzz->draws, PART_THEME);
     theme = draw_theme(fuzz);
     fuzz->exact =
         theme->form == THEME_FRAGILE || (theme->form == THEME_USUAL && !fuzz_had(fuzz, KIND_EVENT));
-    fuzz->kinds = fuzz->drawn = 1ull << KIND_CALM;
+    fuzz->kinds = fuzz->drawn = BIT(CALM);
     fuzz_enter(fuzz, WORLD_CLIENTS);
     theme->write(fuzz);
     fuzz->kinds = kinds;

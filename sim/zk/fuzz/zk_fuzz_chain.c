@@ -5,7 +5,7 @@
  * those that have lasted until then. Either begins another recovery. Every wait has a limit, and a
  * link whose event does not occur injects nothing. */
 #include "base/array.h"
-#include "sim/zk/fuzz/zk_fuzz_aimed.h"
+#include "sim/zk/fuzz/zk_fuzz_forms.h"
 
 #define LINKS_MOST   4u
 #define NEAR_STAGES  3u    /* half of the links choose among so many next stages */
@@ -159,7 +159,7 @@ static bool put_operator(struct chain *chain)
 {
     struct fuzz *fuzz = chain->fuzz;
     const uint64_t choice = fuzz_below(fuzz, 12);
-    const enum kind kind = choice < 3 ? KIND_RECONFIG : KIND_PLANNED;
+    const uint32_t kind = choice < 3 ? KIND_RECONFIG : KIND_PLANNED;
     struct bytes *section;
 
     if (choice > 3 || !fuzz_had(fuzz, kind) || fuzz->client == 0) {
@@ -194,7 +194,8 @@ static void put_partial_start(struct fuzz *fuzz)
 static void put_fault(struct chain *chain, const char *target)
 {
     struct fuzz *fuzz = chain->fuzz;
-    const struct aimed_fault *fault;
+    struct fault_choice fault;
+    uint32_t recoveries;
     struct bytes *section;
     uint64_t lasts_ms;
     bool held;
@@ -203,23 +204,24 @@ static void put_fault(struct chain *chain, const char *target)
         return;
     }
     fault = fuzz_draw_aimed(fuzz, fuzz->drawn, fuzz->client != 0);
+    recoveries = fuzz_recoveries_of(fault);
     lasts_ms = fuzz_spread(fuzz, 4, chain->limits->longest_ms);
-    held =
-        fuzz_one_in(fuzz, 2) && fault->end > END_TIME && !(chain->lies && fault->end == END_REPAIR);
+    held = fuzz_one_in(fuzz, 2) && fault.form->end > END_TIME &&
+           !(chain->lies && fault.form->end == END_REPAIR);
     fuzz->scene.target = target;
-    section = fuzz_begin_kind(fuzz, fault->kind);
+    section = fuzz_begin_kind(fuzz, fault.kind);
     fuzz_put(fuzz, "          ");
     fuzz_put_aimed(fuzz, fault, held ? 0 : lasts_ms);
-    if (held && fault->kind == KIND_SITE) {
+    if (held && fault.kind == KIND_SITE) {
         put_partial_start(fuzz);
     }
     fuzz->out = section;
-    chain->held[fault->end] |= held ? fault->recoveries : 0;
+    chain->held[fault.form->end] |= held ? recoveries : 0;
     /* A server that stays down does not start, and an instant fault leaves the recovery going. */
     chain_recovers(chain,
-                   (held ? fault->recoveries & ~(uint32_t)RECOVERY_START : fault->recoveries) |
-                       ((fault->recoveries & RECOVERY_ELECTION) == 0 ? chain->recoveries : 0),
-                   held || fault->end == END_NONE ? 0 : lasts_ms);
+                   (held ? recoveries & ~(uint32_t)RECOVERY_START : recoveries) |
+                       ((recoveries & RECOVERY_ELECTION) == 0 ? chain->recoveries : 0),
+                   held || fault.form->end == END_NONE ? 0 : lasts_ms);
 }
 
 static void put_ends(struct chain *chain)
@@ -322,11 +324,11 @@ static void put_scene(struct fuzz *fuzz)
 }
 
 /* A kind of data loss that the world has, or KIND_COUNT. A disk ignores fsync only once. */
-static enum kind draw_loss(struct fuzz *fuzz)
+static uint32_t draw_loss(struct fuzz *fuzz)
 {
-    static const enum kind losses[] = {KIND_SYNC_LIES, KIND_SYNC_LIES, KIND_WIPE, KIND_OLD_DISK,
-                                       KIND_DAMAGE};
-    const enum kind kind = FUZZ_PICK(fuzz, losses);
+    static const uint32_t losses[] = {KIND_SYNC_LIES, KIND_SYNC_LIES, KIND_WIPE, KIND_OLD_DISK,
+                                      KIND_DAMAGE};
+    const uint32_t kind = FUZZ_PICK(fuzz, losses);
 
     if (fuzz_one_in(fuzz, 2) || !fuzz_had(fuzz, kind) ||
         (kind == KIND_SYNC_LIES && fuzz->has_lied)) {
@@ -339,7 +341,7 @@ static enum kind draw_loss(struct fuzz *fuzz)
 void fuzz_put_chain(struct fuzz *fuzz, const struct fuzz_chain *limits)
 {
     struct chain chain = {.fuzz = fuzz, .limits = limits};
-    const enum kind loss = draw_loss(fuzz);
+    const uint32_t loss = draw_loss(fuzz);
     const uint64_t loser = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
 
     put_scene(fuzz);

@@ -23,7 +23,7 @@ static void choose_snapshots(struct fuzz *fuzz)
 static uint64_t draw_epoch_length(struct fuzz *fuzz)
 {
     uint64_t length = fuzz_spread(fuzz, 5, 500);
-    uint64_t least = fuzz_has(fuzz, 1ull << KIND_RARE_LOAD) ? 22 : 10;
+    uint64_t least = fuzz_has(fuzz, BIT(RARE_LOAD)) ? 22 : 10;
 
     return fuzz->liar == 0 && length < least ? least : length;
 }
@@ -40,7 +40,7 @@ static void choose_config(struct fuzz *fuzz)
     fuzz_set(fuzz, fuzz->purges ? "autopurge.purgeInterval=3s" : "");
     fuzz->read_only = fuzz->liar == 0 && fuzz_one_in(fuzz, 4);
     fuzz_set(fuzz, fuzz->read_only ? "readonlymode.enabled=true" : "");
-    if (fuzz_has(fuzz, 1ull << KIND_RARE_LOAD)) {
+    if (fuzz_has(fuzz, BIT(RARE_LOAD))) {
         fuzz_set(fuzz, "enforceQuota=true\nterrarium.bufferBytes=4000000");
     }
     fuzz_set(fuzz, fuzz_had(fuzz, KIND_FALSE_SNAPSHOT) ? "forceSnapshotSync=true" : "");
@@ -69,7 +69,7 @@ static void choose_servers(struct fuzz *fuzz)
     fuzz->voters = fuzz->ask->servers != 0 ? fuzz->ask->servers : fuzz_voters_for_programs(fuzz);
     if (fuzz->voters == 0) {
         fuzz->voters = fuzz_one_in(fuzz, 20) ? 1 : (fuzz_one_in(fuzz, 2) ? 3 : 5);
-        if (fuzz_one_in(fuzz, 4) && fuzz_has(fuzz, 1ull << KIND_RARE_LOAD)) {
+        if (fuzz_one_in(fuzz, 4) && fuzz_has(fuzz, BIT(RARE_LOAD))) {
             fuzz->voters = 1; /* then nothing else wakes the server for waiting requests */
         }
         fuzz->voters = fuzz->ask->profile == ZK_FUZZ_DAMAGE && fuzz->voters == 1 ? 3 : fuzz->voters;
@@ -79,9 +79,9 @@ static void choose_servers(struct fuzz *fuzz)
         fuzz_choose_faulty(fuzz);
     }
     if (fuzz->voters == 1) {
-        fuzz->kinds &= ~(1ull << KIND_RECONFIG | 1ull << KIND_ALONE);
+        fuzz->kinds &= ~(BIT(RECONFIG) | BIT(ALONE));
     }
-    if (fuzz_has(fuzz, 1ull << KIND_RECONFIG)) {
+    if (fuzz_has(fuzz, BIT(RECONFIG))) {
         fuzz->joiners = (uint32_t)fuzz_between(fuzz, 1, 3);
     }
 }
@@ -105,8 +105,8 @@ void fuzz_write_cluster(void *context)
         choose_snapshots(fuzz);
         choose_config(fuzz);
     }
-    fuzz_add_options(fuzz, fuzz_has(fuzz, 1ull << KIND_TWIN) ? " twin=#" : "", fuzz->liar);
-    fuzz_add_options(fuzz, fuzz_has(fuzz, 1ull << KIND_ALONE) ? " start=none" : "");
+    fuzz_add_options(fuzz, fuzz_has(fuzz, BIT(TWIN)) ? " twin=#" : "", fuzz->liar);
+    fuzz_add_options(fuzz, fuzz_has(fuzz, BIT(ALONE)) ? " start=none" : "");
     fuzz_add_workload_options(fuzz);
 }
 
@@ -155,8 +155,7 @@ void fuzz_put_pings(struct fuzz *fuzz, uint64_t client)
 }
 
 /* Behaviours that need clients at the Byzantine server. */
-#define KINDS_WITH_CLIENTS \
-    (1ull << KIND_LIE_REPLY | 1ull << KIND_FALSE_SESSION | 1ull << KIND_EQUIVOCATE)
+#define KINDS_WITH_CLIENTS (BIT(LIE_REPLY) | BIT(FALSE_SESSION) | BIT(EQUIVOCATE))
 
 void fuzz_write_clients(void *context)
 {
@@ -209,26 +208,26 @@ static void put_time_range(struct fuzz *fuzz, uint64_t most_us)
 void fuzz_write_rates(void *context)
 {
     struct fuzz *fuzz = context;
-    bool power = (fuzz_has(fuzz, 1ull << KIND_POWER) && fuzz_has(fuzz, KINDS_CRASH)) ||
-                 fuzz_keeps_parts(fuzz);
+    bool power =
+        (fuzz_has(fuzz, BIT(POWER)) && fuzz_has(fuzz, KINDS_CRASH)) || fuzz_keeps_parts(fuzz);
     bool some;
 
     fuzz_enter(fuzz, WORLD_SETUP);
     fuzz_put(fuzz, "fuzz      delay=");
     put_time_range(fuzz, 20000);
-    some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_CUT | 1ull << KIND_BREAK);
+    some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, BIT(CUT) | BIT(BREAK));
     put_parameter(fuzz, some, " chop=#%", fuzz_between(fuzz, 1, 20));
-    some = fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, 1ull << KIND_BREAK);
+    some = fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, BIT(BREAK));
     put_parameter(fuzz, some, " reset=#ppm", fuzz_spread(fuzz, 50, 1000));
-    some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_SLOW_LINK);
+    some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, BIT(SLOW_LINK));
     put_parameter(fuzz, some, " lose=#ppm", fuzz_spread(fuzz, 100, 5000));
-    some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_LATE);
+    some = fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, BIT(LATE));
     put_parameter(fuzz, some, " late=#ppm", fuzz_spread(fuzz, 100, 20000));
     fuzz_put(fuzz, " sync=");
     put_time_range(fuzz, 40000);
     put_parameter(fuzz, power, " keep=#%", fuzz_below(fuzz, 101));
-    put_parameter(fuzz, power && (fuzz_has(fuzz, 1ull << KIND_TEAR) || fuzz_keeps_parts(fuzz)),
-                  " tear=#%", fuzz_below(fuzz, 101));
+    put_parameter(fuzz, power && (fuzz_has(fuzz, BIT(TEAR)) || fuzz_keeps_parts(fuzz)), " tear=#%",
+                  fuzz_below(fuzz, 101));
     fuzz_put(fuzz, " until=heal\n");
     /* With slow reads, operations of several steps take longer: snapshots, recovery. */
     some = fuzz_one_in(fuzz, 3);

@@ -135,7 +135,7 @@ void fuzz_put_config(struct fuzz *fuzz)
     bool respelt;
 
     random_part_enter(&fuzz->draws, PART_SPELLING);
-    respelt = fuzz_one_in(fuzz, 4) && fuzz_has(fuzz, 1ull << KIND_SETTINGS);
+    respelt = fuzz_one_in(fuzz, 4) && fuzz_has(fuzz, BIT(SETTINGS));
     if (respelt && fuzz->observers == 0) {
         /* This is the default. The rewrite must remove the line, and keep a comment before it. */
         fuzz_set(fuzz, "peerType=participant");

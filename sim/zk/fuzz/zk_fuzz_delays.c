@@ -62,7 +62,7 @@ static void put_disk_error(struct fuzz *fuzz, const char *line)
 {
     struct bytes *section;
 
-    fuzz_allow(fuzz, 1ull << KIND_DISK_ERROR);
+    fuzz_allow(fuzz, BIT(DISK_ERROR));
     section = fuzz_begin_kind(fuzz, KIND_DISK_ERROR);
     fuzz_print(fuzz, line);
     fuzz->out = section;

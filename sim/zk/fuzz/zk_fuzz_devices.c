@@ -12,11 +12,11 @@ void fuzz_write_devices(void *context)
         return;
     }
     fuzz_add(fuzz, WORLD_SETUP, "disk      devices=separate\n");
-    count = fuzz_has(fuzz, 1ull << KIND_DISK_STUCK) ? fuzz_between(fuzz, 1, 4) : 0;
+    count = fuzz_has(fuzz, BIT(DISK_STUCK)) ? fuzz_between(fuzz, 1, 4) : 0;
     for (uint64_t i = 0; i < count; i++) {
         /* While dataDir stalls, syncedZxid lags, and corruption of the newest records looks like a
          * torn write (protocol/store/README.md). */
-        bool data = !fuzz_one_in(fuzz, 3) && (fuzz->drawn >> KIND_DECAY & 1) == 0;
+        bool data = !fuzz_one_in(fuzz, 3) && !kind_set_has(fuzz->drawn, KIND_DECAY);
 
         fuzz_print(fuzz, "at #ms ", fuzz_between(fuzz, 100, fuzz->faults_ms));
         fuzz_print(fuzz, data ? "stuck <server> dir=data for [20..4000]ms\n"

@@ -8,8 +8,8 @@
  * each chain. One of them may stay down, because it could rescue the others. */
 void fuzz_write_votes(struct fuzz *fuzz)
 {
-    static const enum kind kinds[] = {KIND_CRASH, KIND_SITE, KIND_BREAK,
-                                      KIND_PAUSE, KIND_HOLD, KIND_SLOW_LINK};
+    static const uint32_t kinds[] = {KIND_CRASH, KIND_SITE, KIND_BREAK,
+                                     KIND_PAUSE, KIND_HOLD, KIND_SLOW_LINK};
     const struct fuzz_chain limits = {.longest_ms = 3000};
     const bool reconfigures = fuzz->voters == 3 && fuzz_one_in(fuzz, 3);
 
@@ -18,10 +18,10 @@ void fuzz_write_votes(struct fuzz *fuzz)
     fuzz->joiners = reconfigures ? 2 : 0;
     fuzz_set(fuzz, reconfigures ? FUZZ_RECONFIG : "");
     fuzz_put_calm_clients(fuzz);
-    fuzz_allow(fuzz, reconfigures ? 1ull << KIND_RECONFIG : 0);
-    fuzz_allow(fuzz, 1ull << (fuzz_one_in(fuzz, 2) ? KIND_SITE : KIND_BREAK));
+    fuzz_allow(fuzz, reconfigures ? BIT(RECONFIG) : 0);
+    fuzz_allow(fuzz, fuzz_one_in(fuzz, 2) ? BIT(SITE) : BIT(BREAK));
     for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
-        fuzz_allow(fuzz, fuzz_one_in(fuzz, 2) ? 1ull << kinds[i] : 0);
+        fuzz_allow(fuzz, fuzz_one_in(fuzz, 2) ? kind_set_of(kinds[i]) : 0);
     }
     for (uint64_t round = fuzz_between(fuzz, 12, 24); round > 0; round--) {
         const uint64_t server = fuzz_between(fuzz, 1, fuzz->voters);

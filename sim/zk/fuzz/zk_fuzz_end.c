@@ -86,7 +86,7 @@ static void put_healed_end(struct fuzz *fuzz)
 static void put_broken(struct fuzz *fuzz, uint64_t server)
 {
     static const struct {
-        enum kind kind;
+        uint32_t kind;
         const char *words;
     } rows[] = {
         {KIND_CRASH, "crash s#"},         {KIND_CRASH, "crash s#"},
@@ -97,7 +97,7 @@ static void put_broken(struct fuzz *fuzz, uint64_t server)
     };
     uint64_t row = fuzz_below(fuzz, sizeof(rows) / sizeof(rows[0]));
 
-    if (fuzz_has(fuzz, 1ull << rows[row].kind)) {
+    if (fuzz_has(fuzz, kind_set_of(rows[row].kind))) {
         fuzz_put(fuzz, "          ");
         fuzz_print(fuzz, rows[row].words, server);
         fuzz_put(fuzz, "\n");
@@ -136,7 +136,7 @@ static void put_core_end(struct fuzz *fuzz)
 /* A server may detect corruption only now. */
 static void put_repairs(struct fuzz *fuzz)
 {
-    bool refuses = fuzz_has(fuzz, 1ull << KIND_DAMAGE) || fuzz_keeps_parts(fuzz);
+    bool refuses = fuzz_has(fuzz, BIT(DAMAGE)) || fuzz_keeps_parts(fuzz);
 
     for (uint64_t server = 1; refuses && server <= fuzz_servers(fuzz); server++) {
         fuzz_print(fuzz, "at #ms start s#\n", fuzz->faults_ms + 6000, server);
@@ -159,8 +159,8 @@ static void put_slow_disks(struct fuzz *fuzz)
         uint64_t low_ms = fuzz_between(fuzz, 50, 100);
         uint64_t high_ms = fuzz_between(fuzz, 100, 200);
 
-        if (!fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, 1ull << KIND_DISK_SLOW) &&
-            (fuzz->drawn & 1ull << KIND_BREAK) == 0 && !fuzz->few_at_once) {
+        if (!fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, BIT(DISK_SLOW)) &&
+            (fuzz->drawn & BIT(BREAK)) == 0 && !fuzz->few_at_once) {
             fuzz_print(fuzz, "          slow s# #ms..#ms\n", server, low_ms, high_ms);
         }
     }
@@ -170,12 +170,11 @@ static void put_slow_disks(struct fuzz *fuzz)
  * while it starts. Byzantine worlds have their own check. */
 static bool may_halt(const struct fuzz *fuzz)
 {
-    const uint64_t errors =
-        1ull << KIND_DISK_ERROR | 1ull << KIND_DISK_FULL | 1ull << KIND_SYNC_FAILS;
+    const kind_set errors = BIT(DISK_ERROR) | BIT(DISK_FULL) | BIT(SYNC_FAILS);
 
     return fuzz_has(fuzz, KINDS_BEHAVIOURS) ||
-           (fuzz->drawn & (1ull << KIND_MEMORY | KINDS_LOSS |
-                           (fuzz->ask->traits.has_commands ? errors : 0))) != 0;
+           (fuzz->drawn &
+            (BIT(MEMORY) | KINDS_LOSS | (fuzz->ask->traits.has_commands ? errors : 0))) != 0;
 }
 
 /* Byzantine servers stay down, while their effects on the others remain. If the honest servers may
@@ -190,7 +189,7 @@ static void put_faulty_end(struct fuzz *fuzz)
             fuzz_print(fuzz, "          stop s#\n", id);
         }
     }
-    if (fuzz_has(fuzz, 1ull << KIND_TWIN)) {
+    if (fuzz_has(fuzz, BIT(TWIN))) {
         fuzz_print(fuzz, "          stop t#\n", fuzz->liar);
     }
 }
@@ -206,7 +205,7 @@ void fuzz_write_end(void *context)
         idle_ms = fuzz_one_in(fuzz, 3) ? fuzz_spread(fuzz, 10000, 60000) : 0;
     }
     fuzz_enter(fuzz, WORLD_REPAIRS);
-    if (fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, 1ull << KIND_SITE)) {
+    if (fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, BIT(SITE))) {
         /* After this crash all state comes from the disks, and no newer state hides it. */
         fuzz_print(fuzz, "at #ms crash all for 100ms\n", fuzz->faults_ms + 5000);
     }
@@ -218,7 +217,7 @@ void fuzz_write_end(void *context)
     put_slow_disks(fuzz);
     random_part_enter(&fuzz->draws, PART_EXPECTATIONS);
     if (fuzz->joiners == 0 && fuzz->liar == 0 && fuzz->voters > 1 && fuzz_one_in(fuzz, 2) &&
-        !fuzz->weighted && !fuzz_has(fuzz, 1ull << KIND_DECAY)) {
+        !fuzz->weighted && !fuzz_has(fuzz, BIT(DECAY))) {
         put_core_end(fuzz);
     } else {
         put_healed_end(fuzz);

@@ -1,46 +1,7 @@
-#include "sim/zk/fuzz/zk_fuzz_aimed.h"
+/* zk_fuzz_faults.c - faults at independent times and events. */
+#include "sim/zk/fuzz/zk_fuzz_forms.h"
 
 #include "base/array.h"
-#include "base/ensure.h"
-
-/* - faults at independent times and events. */
-
-/* Each kind of fault has several rows, of which one is chosen at random. Placeholders stand for
- * further random choices: see fuzz_print in zk_fuzz_in.h. */
-static const struct {
-    enum kind kind;
-    const char *words;
-    const char *lasts; /* NULL: it has no duration */
-} faults[] = {
-    {KIND_CRASH, "crash <server><power>", "[5..5000]ms"},
-    {KIND_SITE, "crash all<power>", "[5..1000]ms"},
-    {KIND_PAUSE, "pause <server>", "[20..6000]ms"},
-    {KIND_CUT, "cut <link>", "[20..5000]ms"},
-    {KIND_CUT, "isolate <server>", "[20..5000]ms"},
-    {KIND_CUT, "partition <sides>", "[20..5000]ms"},
-    {KIND_CUT, "partition <sides>", "[20..5000]ms"},
-    {KIND_CUT, "cut <bridged>", "[20..5000]ms"},
-    {KIND_CUT, "cut everyone -> <server>", "[20..5000]ms"},
-    {KIND_CUT, "cut <server> -> everyone", "[20..5000]ms"},
-    {KIND_HOLD, "hold <link>", "[20..5000]ms"},
-    {KIND_HOLD, "hold <server> <-> everyone", "[20..5000]ms"},
-    {KIND_BREAK, "break <link>", NULL},
-    {KIND_SLOW_LINK, "delay <link> [1..50]ms..[60..1500]ms", "[200..5000]ms"},
-    {KIND_LATE, "late <link> [1..40]%", "[200..8000]ms"},
-    {KIND_NARROW, "narrow <link> [4..500]", "[200..8000]ms"},
-    {KIND_DISK_ERROR, "eio <server>", "[20..4000]ms"},
-    {KIND_DISK_FULL, "full <server>", "[20..4000]ms"},
-    {KIND_DISK_STUCK, "stuck <server>", "[20..4000]ms"},
-    {KIND_DISK_SLOW, "slow <server> [1..30]ms..[40..800]ms", "[200..5000]ms"},
-    {KIND_SYNC_FAILS, "fail-fsync <server>", "[5..1000]ms"},
-    {KIND_CLOCK_JUMP, "jump <server> +[10..600000]ms", NULL},
-    {KIND_CLOCK_JUMP, "jump <server> -[10..600000]ms", NULL},
-    {KIND_CLOCK_DRIFT, "drift <server> +[100..100000]ppm", NULL}, /* permanent, as in real clocks */
-    {KIND_CLOCK_DRIFT, "drift <server> -[100..100000]ppm", NULL},
-    {KIND_CLOCK_STOPS, "freeze-clock <server>", "[50..8000]ms"},
-    {KIND_MEMORY, "starve <server> nth=[1..3000]", "[500..5000]ms"},
-};
-#define FAULTS (sizeof(faults) / sizeof(faults[0]))
 
 /* Events at which to interrupt: records, trace events and files of each phase. */
 static const char *const moments[] = {
@@ -93,16 +54,6 @@ static const char *const moments[] = {
     "on any notes waits",
 };
 
-bool fuzz_put_single_error(struct fuzz *fuzz, enum kind kind)
-{
-    if ((kind != KIND_DISK_ERROR && kind != KIND_DISK_FULL && kind != KIND_SYNC_FAILS) ||
-        fuzz->ask->traits.has_commands || fuzz_one_in(fuzz, 2)) {
-        return false;
-    }
-    fuzz_print(fuzz, " nth=# for 4s", fuzz_spread(fuzz, 1, 30));
-    return true;
-}
-
 /* Print "until T, Nth". The trap expires with the fault phase, because healed servers must not be
  * disturbed. */
 static void put_ordinal(struct fuzz *fuzz, uint64_t nth)
@@ -121,15 +72,16 @@ static void put_wait(struct fuzz *fuzz, uint64_t at_ms)
 void fuzz_put_fault_on(struct fuzz *fuzz, uint64_t at_ms, const char *moment)
 {
     static const char *const victims[] = {"self", "self", "leader", "peer"};
-    static const struct aimed_fault crash = {KIND_EVENT, .words = "crash <target><power>",
-                                             .end = END_START};
+    static const struct fault_form crash = {.words = "crash <target><power>", .end = END_START};
     const uint64_t nth = fuzz_spread(fuzz, 1, 40);
     const uint64_t again = fuzz_one_in(fuzz, 3) ? fuzz_between(fuzz, 1, 2) : 0;
-    const struct aimed_fault *other = fuzz_draw_aimed(fuzz, fuzz->drawn & ~KINDS_CRASH, false);
-    const struct aimed_fault *fault = other != NULL && fuzz_one_in(fuzz, 3) ? other : &crash;
-    struct bytes *section = fuzz_begin_kind(fuzz, fault->kind);
+    const struct fault_choice other = fuzz_draw_aimed(fuzz, fuzz->drawn & ~KINDS_CRASH, false);
+    const struct fault_choice fault = other.form != NULL && fuzz_one_in(fuzz, 3)
+                                          ? other
+                                          : (struct fault_choice){KIND_EVENT, &crash};
+    struct bytes *section = fuzz_begin_kind(fuzz, fault.kind);
 
-    fuzz->scene.target = fault == &crash ? FUZZ_PICK(fuzz, victims) : "self";
+    fuzz->scene.target = fault.form == &crash ? FUZZ_PICK(fuzz, victims) : "self";
     put_wait(fuzz, at_ms);
     for (uint64_t i = 0; i <= again; i++) { /* so that a second attempt fails, too */
         fuzz_put(fuzz, moment);
@@ -179,7 +131,7 @@ static void put_deposed(struct fuzz *fuzz, uint64_t at_ms)
         }
     }
     fuzz_print(fuzz, "} for #ms\n", cut_ms);
-    if (fuzz_has(fuzz, 1ull << KIND_CLOCK_STOPS)) { /* so it does not notice the cut for long */
+    if (fuzz_has(fuzz, BIT(CLOCK_STOPS))) { /* so it does not notice the cut for long */
         fuzz_print(fuzz, "          freeze-clock leader for #ms\n", cut_ms);
     }
     /* its client then requests the latest state */
@@ -278,7 +230,7 @@ static void put_members(struct fuzz *fuzz, uint64_t first)
 }
 
 /* A client fails, or is given other servers. */
-static void put_client_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
+static void put_client_fault(struct fuzz *fuzz, uint32_t kind, uint64_t at_ms)
 {
     uint64_t client = fuzz_between(fuzz, 1, fuzz->clients);
 
@@ -329,25 +281,7 @@ void fuzz_put_reconfig(struct fuzz *fuzz)
     }
 }
 
-static void put_row(struct fuzz *fuzz, enum kind kind)
-{
-    uint64_t first = 0;
-    uint64_t count = 0;
-
-    for (uint64_t i = FAULTS; i-- > 0;) {
-        first = faults[i].kind == kind ? i : first;
-        count += faults[i].kind == kind ? 1 : 0;
-    }
-    ENSURE(count > 0);
-    first += fuzz_below(fuzz, count);
-    fuzz_print(fuzz, faults[first].words);
-    if (faults[first].lasts != NULL && !fuzz_put_single_error(fuzz, kind)) {
-        fuzz_put(fuzz, " for ");
-        fuzz_print(fuzz, faults[first].lasts);
-    }
-}
-
-static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
+static void put_fault(struct fuzz *fuzz, uint32_t kind, uint64_t at_ms)
 {
     if (kind == KIND_EVENT) {
         if (fuzz_one_in(fuzz, 6)) {
@@ -366,7 +300,7 @@ static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
         return;
     }
     if (kind == KIND_CLOCK_JUMP && fuzz_had(fuzz, KIND_CRASH) && fuzz_one_in(fuzz, 3)) {
-        if (fuzz_has(fuzz, 1ull << KIND_CRASH)) {
+        if (fuzz_has(fuzz, BIT(CRASH))) {
             put_reboot(fuzz, at_ms);
         }
         return;
@@ -384,50 +318,52 @@ static void put_fault(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
         return;
     }
     if (kind == KIND_SYNC_LIES && fuzz_had(fuzz, KIND_CUT) && !fuzz_one_in(fuzz, 3)) {
-        if (fuzz_has(fuzz, 1ull << KIND_CUT) && !fuzz_keeps_parts(fuzz)) {
+        if (fuzz_has(fuzz, BIT(CUT)) && !fuzz_keeps_parts(fuzz)) {
             put_lied_truncation(fuzz, at_ms);
         }
         return;
     }
-    if ((1ull << kind & KINDS_LOSS) != 0) {
+    if (kind_set_has(KINDS_LOSS, kind)) {
         fuzz_put_loss(fuzz, kind, at_ms);
         return;
     }
-    fuzz_print(fuzz, "at #ms ", at_ms);
     if (kind == KIND_RECONFIG) {
+        fuzz_print(fuzz, "at #ms ", at_ms);
         fuzz_put_reconfig(fuzz);
+        fuzz_put(fuzz, "\n");
     } else {
-        put_row(fuzz, kind);
+        fuzz_put_scattered(fuzz, kind, at_ms);
     }
-    fuzz_put(fuzz, "\n");
 }
 
 /* The number of faults differs by kind. */
 void fuzz_write_faults(void *context)
 {
     struct fuzz *fuzz = context;
-    const uint64_t few = 1ull << KIND_SITE | 1ull << KIND_MEMORY | KINDS_LOSS;
+    const kind_set few = BIT(SITE) | BIT(MEMORY) | KINDS_LOSS;
+    const kind_set timed = (fuzz_kinds_in(IN_USUAL | IN_LOSS) | BIT(RECONFIG)) & ~BIT(POWER);
 
-    for (uint32_t kind = 0; kind < KIND_STALL; kind++) {
+    for (uint32_t place = 0; place < fuzz->order.count; place++) {
+        const uint32_t kind = fuzz->order.kinds[place];
         uint64_t count;
 
-        if ((fuzz->drawn & 1ull << kind & KINDS_TIMED) == 0) {
+        if (!kind_set_has(fuzz->drawn & timed, kind)) {
             continue;
         }
-        random_part_enter_variant(&fuzz->draws, PART_FAULTS, kind);
-        count = fuzz_spread(fuzz, 1, few >> kind & 1 ? 3 : FUZZ_FAULTS_MOST);
+        random_part_enter_variant(&fuzz->draws, PART_FAULTS, place);
+        count = fuzz_spread(fuzz, 1, kind_set_has(few, kind) ? 3 : FUZZ_FAULTS_MOST);
         /* If a disk ignored fsync twice, later files could survive while earlier ones are lost, and
          * no file would reveal that. */
         count = kind == KIND_SYNC_LIES ? 1 : count;
         for (uint64_t i = 0; i < count; i++) {
             uint64_t at_ms;
 
-            random_part_enter_item(&fuzz->draws, PART_FAULTS, kind, i + 1);
+            random_part_enter_item(&fuzz->draws, PART_FAULTS, place, i + 1);
             at_ms = fuzz_between(fuzz, 100, fuzz->faults_ms);
-            if (fuzz_has(fuzz, 1ull << kind)) {
-                put_fault(fuzz, (enum kind)kind, at_ms);
+            if (fuzz_has(fuzz, kind_set_of(kind))) {
+                put_fault(fuzz, kind, at_ms);
             }
-            random_part_enter_item(&fuzz->draws, PART_NEAR_REQUESTS, kind, i + 1);
+            random_part_enter_item(&fuzz->draws, PART_NEAR_REQUESTS, place, i + 1);
             fuzz_write_requests_near(fuzz, at_ms);
         }
     }

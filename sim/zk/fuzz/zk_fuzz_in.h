@@ -2,39 +2,15 @@
 #ifndef SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 #define SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 
+#include "sim/search/random/fault_kinds.h"
 #include "sim/search/random/world_text.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/fuzz/zk_fuzz_table.h"
 
 #include <stdarg.h>
 
-/* Kinds of faults; a profile is a set of them, and each world leaves some out. */
+/* ZooKeeper's own kinds, which follow those of fault_kinds.def. */
 #define KIND_MAP(X)                                                                           \
-    X(CRASH, "crash")                                                                         \
-    X(SITE, "site")   /* a whole site: several servers at once */                             \
-    X(EVENT, "event") /* a crash or pause triggered by an event */                            \
-    X(POWER, "power") /* some of these crashes lose unsynced data */                          \
-    X(TEAR, "tear")   /* some keep only part of the unsynced data */                          \
-    X(PAUSE, "pause")                                                                         \
-    X(CUT, "cut")                                                                             \
-    X(HOLD, "hold")                                                                           \
-    X(BREAK, "break")                                                                         \
-    X(SLOW_LINK, "slow-link")                                                                 \
-    X(LATE, "late")                                                                           \
-    X(NARROW, "narrow")                                                                       \
-    X(DISK_ERROR, "eio")                                                                      \
-    X(DISK_FULL, "full")                                                                      \
-    X(DISK_STUCK, "stuck")                                                                    \
-    X(DISK_SLOW, "slow-disk")                                                                 \
-    X(SYNC_FAILS, "fail-fsync")                                                               \
-    X(SYNC_LIES, "lie-fsync") /* one disk ignores fsync, then loses power */                  \
-    X(WIPE, "wipe")           /* data loss, as far as the others can replace it */            \
-    X(OLD_DISK, "old-disk")                                                                   \
-    X(DAMAGE, "damage") /* bits, sectors, files */                                            \
-    X(CLOCK_JUMP, "jump")                                                                     \
-    X(CLOCK_DRIFT, "drift")                                                                   \
-    X(CLOCK_STOPS, "freeze-clock")                                                            \
-    X(MEMORY, "starve")                                                                       \
     X(RECONFIG, "reconfig") /* membership changes; not a fault */                             \
     X(LIE_VOTE, "lie-vote") /* from here to "twin": a Byzantine server */                     \
     X(LIE_SYNC, "lie-sync")                                                                   \
@@ -67,52 +43,38 @@
     X(FAULTY_OBSERVER, "faulty-observer") /* the Byzantine server is an observer */           \
     X(SASL, "sasl")                       /* not a fault: logins, and ACLs that name users */ \
     X(HOLDER, "holder")                   /* a client with an ephemeral node is cut off */    \
-    X(PRESSURE, "pressure")   /* not a fault: tiny buffers, and clients that read slowly */   \
-    X(CHAIN, "chain")         /* each fault hits the recovery from the one before */          \
-    X(STALL, "stall-threads") /* only with programs */                                        \
-    X(EPISODE, "episode")     /* only in their dense worlds */                                \
-    X(ACTION, "action")       /* of an operator, as is the next one */                        \
-    X(UPGRADE, "upgrade")
+    X(PRESSURE, "pressure") /* not a fault: tiny buffers, and clients that read slowly */     \
+    X(CHAIN, "chain")       /* each fault hits the recovery from the one before */
 
-enum kind {
+enum {
+    KIND_LAST_COMMON = FAULT_KINDS - 1,
 #define X(name, text) KIND_##name,
     KIND_MAP(X)
 #undef X
     KIND_COUNT
 };
-_Static_assert(KIND_COUNT < 64, "a set of kinds is a word");
+_Static_assert(KIND_COUNT < KINDS_MAX, "a set has a bit for each kind");
 
-#define KINDS_CRASH (1ull << KIND_CRASH | 1ull << KIND_SITE | 1ull << KIND_EVENT)
-#define KINDS_POWER (1ull << KIND_POWER | 1ull << KIND_TEAR)
-#define KINDS_CLOCK (1ull << KIND_CLOCK_JUMP | 1ull << KIND_CLOCK_DRIFT | 1ull << KIND_CLOCK_STOPS)
-#define KINDS_NETWORK                                                                     \
-    (1ull << KIND_CUT | 1ull << KIND_HOLD | 1ull << KIND_BREAK | 1ull << KIND_SLOW_LINK | \
-     1ull << KIND_LATE | 1ull << KIND_NARROW)
-#define KINDS_DISK                                                                \
-    (1ull << KIND_DISK_ERROR | 1ull << KIND_DISK_FULL | 1ull << KIND_DISK_STUCK | \
-     1ull << KIND_DISK_SLOW | 1ull << KIND_SYNC_FAILS)
-#define KINDS_SCHEMES ((2ull << KIND_DISRUPT) - (1ull << KIND_FALSE_HISTORY))
-#define KINDS_BEHAVIOURS                                                                         \
-    (1ull << KIND_LIE_VOTE | 1ull << KIND_LIE_SYNC | 1ull << KIND_LIE_TXN |                      \
-     1ull << KIND_LIE_REPLY | 1ull << KIND_REPLAY | 1ull << KIND_WITHHOLD | 1ull << KIND_NOISE | \
-     1ull << KIND_TWIN | 1ull << KIND_BAD_CLIENT | KINDS_SCHEMES)
-#define KINDS_LIES (KINDS_BEHAVIOURS | 1ull << KIND_TWO_FAULTY | 1ull << KIND_FAULTY_OBSERVER)
-
-/* Disks that lose data after a successful sync. */
-#define KINDS_LOSS \
-    (1ull << KIND_SYNC_LIES | 1ull << KIND_WIPE | 1ull << KIND_OLD_DISK | 1ull << KIND_DAMAGE)
+#define KINDS_CRASH (BIT(CRASH) | BIT(SITE) | BIT(EVENT))
+#define KINDS_POWER (BIT(POWER) | BIT(TEAR))
+#define KINDS_SCHEMES                                                                              \
+    (BIT(FALSE_HISTORY) | BIT(FALSE_SNAPSHOT) | BIT(FALSE_TRUNC) | BIT(EQUIVOCATE) | BIT(SKIP) |   \
+     BIT(EARLY_COMMIT) | BIT(WRONG_TYPE) | BIT(FALSE_SESSION) | BIT(FALSE_CONFIG) | BIT(AMNESIA) | \
+     BIT(DISRUPT))
+#define KINDS_BEHAVIOURS                                                                           \
+    (BIT(LIE_VOTE) | BIT(LIE_SYNC) | BIT(LIE_TXN) | BIT(LIE_REPLY) | BIT(REPLAY) | BIT(WITHHOLD) | \
+     BIT(NOISE) | BIT(TWIN) | BIT(BAD_CLIENT) | KINDS_SCHEMES)
+#define KINDS_LIES (KINDS_BEHAVIOURS | BIT(TWO_FAULTY) | BIT(FAULTY_OBSERVER))
 
 /* Rare features, which are chosen separately from the faults. */
-#define KINDS_RARE                                                                              \
-    (1ull << KIND_SETTINGS | 1ull << KIND_RARE_LOAD | 1ull << KIND_ALONE | 1ull << KIND_DECAY | \
-     1ull << KIND_CALM | 1ull << KIND_PLANNED | 1ull << KIND_NAMES | 1ull << KIND_SASL |        \
-     1ull << KIND_HOLDER | 1ull << KIND_PRESSURE | 1ull << KIND_CHAIN)
+#define KINDS_RARE                                                                         \
+    (BIT(SETTINGS) | BIT(RARE_LOAD) | BIT(ALONE) | BIT(DECAY) | BIT(CALM) | BIT(PLANNED) | \
+     BIT(NAMES) | BIT(SASL) | BIT(HOLDER) | BIT(PRESSURE) | BIT(CHAIN))
 
 /* What a theme may get in addition. */
-#define KINDS_ADDED                                                                   \
-    (1ull << KIND_EVENT | 1ull << KIND_PAUSE | 1ull << KIND_CUT | 1ull << KIND_HOLD | \
-     1ull << KIND_BREAK | 1ull << KIND_DISK_ERROR | 1ull << KIND_DISK_FULL |          \
-     1ull << KIND_DISK_STUCK | 1ull << KIND_DISK_SLOW | 1ull << KIND_HOLDER)
+#define KINDS_ADDED                                                                  \
+    (BIT(EVENT) | BIT(PAUSE) | BIT(CUT) | BIT(HOLD) | BIT(BREAK) | BIT(DISK_ERROR) | \
+     BIT(DISK_FULL) | BIT(DISK_STUCK) | BIT(DISK_SLOW) | BIT(HOLDER))
 
 #define FUZZ_NODES 8u /* paths that several clients use */
 
@@ -156,10 +118,11 @@ struct fuzz {
     struct fuzz_config *config;
     struct bytes *out; /* the section of `world` that is being written */
     struct draws draws;
+    struct kind_order order;
     uint32_t voters, observers, joiners, clients;
     bool short_epochs;     /* epochs end after a few transactions */
     bool purges;           /* old snapshots are removed */
-    uint64_t kinds, drawn; /* kinds of faults after and before some were omitted */
+    kind_set kinds, drawn; /* kinds of faults after and before some were omitted */
     uint64_t liar;         /* id of the first Byzantine server; 0: none */
     uint64_t faulty;       /* bit 1 << id for each Byzantine server */
     uint64_t client;       /* the client whose operation is being written */
@@ -192,17 +155,19 @@ bool fuzz_one_in(struct fuzz *fuzz, uint64_t count);
 uint64_t fuzz_spread(struct fuzz *fuzz, uint64_t low, uint64_t high);
 #define FUZZ_PICK(fuzz, rows) ((rows)[fuzz_below(fuzz, sizeof(rows) / sizeof((rows)[0]))])
 /* Does the world have any of these kinds? */
-bool fuzz_has(const struct fuzz *fuzz, uint64_t kinds);
+bool fuzz_has(const struct fuzz *fuzz, kind_set kinds);
 /* Does it have this kind, or did it before some kinds were omitted? */
-bool fuzz_had(const struct fuzz *fuzz, enum kind kind);
+bool fuzz_had(const struct fuzz *fuzz, uint32_t kind);
 uint64_t fuzz_servers(const struct fuzz *fuzz);
-/* Set `kinds`, `drawn` and `faults_ms`: zk_fuzz_kinds.c. */
+/* The common kinds of these profiles that built-in servers can have: zk_fuzz_kinds.c. */
+kind_set fuzz_kinds_in(uint32_t common);
+/* Set `order`, `kinds`, `drawn` and `faults_ms`. */
 void fuzz_choose_kinds(struct fuzz *fuzz);
 
 /* The kinds that the programs of the command line allow, and the voters that they need or 0. */
-uint64_t fuzz_kinds_for_programs(const struct fuzz *fuzz);
+kind_set fuzz_kinds_for_programs(const struct fuzz *fuzz);
 uint32_t fuzz_voters_for_programs(const struct fuzz *fuzz);
-uint64_t fuzz_operator_kinds(const struct random_ask *ask);
+kind_set fuzz_operator_kinds(const struct random_ask *ask);
 void fuzz_write_actions(void *context);
 void fuzz_write_applications(struct fuzz *fuzz);
 bool fuzz_describe_dense(const struct random_ask *ask, struct dense_system *system);
@@ -232,7 +197,7 @@ void fuzz_add_options(struct fuzz *fuzz, const char *words, ...);
 /* Write to this section from now on. */
 void fuzz_enter(struct fuzz *fuzz, enum world_section section);
 /* If the kind is omitted, discard the text until the caller puts the result back in `out`. */
-struct bytes *fuzz_begin_kind(struct fuzz *fuzz, enum kind kind);
+struct bytes *fuzz_begin_kind(struct fuzz *fuzz, uint32_t kind);
 /* Print the ordinal of an event, such as ", 2nd", unless it is 1. */
 void fuzz_put_ordinal(struct fuzz *fuzz, uint64_t nth);
 uint64_t fuzz_draw_node(struct fuzz *fuzz);
@@ -311,19 +276,17 @@ void fuzz_begin_timeline(struct fuzz *fuzz);
 /* For a theme: add a line about the whole run, if the world is exact. */
 void fuzz_expect(struct fuzz *fuzz, const char *line);
 /* For a theme: its chains use these kinds of faults. */
-void fuzz_allow(struct fuzz *fuzz, uint64_t kinds);
+void fuzz_allow(struct fuzz *fuzz, kind_set kinds);
 /* A fault at a random event after `at_ms`. */
 void fuzz_put_event(struct fuzz *fuzz, uint64_t at_ms);
 /* The same at a given event, such as "on any starts". */
 void fuzz_put_fault_on(struct fuzz *fuzz, uint64_t at_ms, const char *moment);
-/* In half of the cases, limit a disk error to one operation, and return true. */
-bool fuzz_put_single_error(struct fuzz *fuzz, enum kind kind);
 /* A client changes the membership. */
 void fuzz_put_reconfig(struct fuzz *fuzz);
 /* Lost data, of a kind in KINDS_LOSS: zk_fuzz_loss.c. A chain has links between its two halves. */
-void fuzz_put_loss(struct fuzz *fuzz, enum kind kind, uint64_t at_ms);
-void fuzz_put_chained_loss_begin(struct fuzz *fuzz, enum kind kind, uint64_t server);
-void fuzz_put_chained_loss(struct fuzz *fuzz, enum kind kind, uint64_t server);
+void fuzz_put_loss(struct fuzz *fuzz, uint32_t kind, uint64_t at_ms);
+void fuzz_put_chained_loss_begin(struct fuzz *fuzz, uint32_t kind, uint64_t server);
+void fuzz_put_chained_loss(struct fuzz *fuzz, uint32_t kind, uint64_t server);
 /* A client with an ephemeral node that can no longer send: zk_fuzz_stranded.c. */
 void fuzz_write_cut_holder(void *context);
 /* A new client must be able to write. `core` is its servers, as in "s1,s2"; NULL for all. */
@@ -420,7 +383,7 @@ void fuzz_put_refusal(struct fuzz *fuzz, uint64_t server);
  * inconsistent. */
 static inline bool fuzz_keeps_parts(const struct fuzz *fuzz)
 {
-    return fuzz_has(fuzz, 1ull << KIND_SYNC_LIES) && fuzz_has(fuzz, 1ull << KIND_WIPE);
+    return fuzz_has(fuzz, BIT(SYNC_LIES)) && fuzz_has(fuzz, BIT(WIPE));
 }
 /* Narrow the Byzantine kinds of a world down to a few. */
 void fuzz_choose_behaviours(struct fuzz *fuzz);
@@ -430,6 +393,6 @@ void fuzz_write_forgeries(void *context);
 void fuzz_write_twin(void *context);
 void fuzz_write_bad_client(void *context);
 /* One behaviour of a kind in KINDS_SCHEMES, by the server `faulty`: zk_fuzz_schemes.c. */
-void fuzz_put_scheme(struct fuzz *fuzz, enum kind kind, uint64_t faulty);
+void fuzz_put_scheme(struct fuzz *fuzz, uint32_t kind, uint64_t faulty);
 
 #endif

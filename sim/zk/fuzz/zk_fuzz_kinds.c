@@ -1,30 +1,35 @@
 /* zk_fuzz_kinds.c - chooses the kinds of faults of a world. */
+#include "base/array.h"
 #include "sim/search/random/kind_rules.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define BIT(name) (1ull << KIND_##name)
-
 /* These are not faults, so all profiles have them, except for the Byzantine one. */
 #define KINDS_EVERYWHERE (BIT(SETTINGS) | BIT(RARE_LOAD) | BIT(PRESSURE))
-#define KINDS_USUAL      ((BIT(STALL) - 1) & ~KINDS_LIES)
 /* A chain needs a fault from which the servers must recover. */
 #define KINDS_CHAINED                                                                            \
     (BIT(CRASH) | BIT(SITE) | BIT(PAUSE) | BIT(CUT) | BIT(HOLD) | BIT(BREAK) | BIT(DISK_ERROR) | \
      BIT(DISK_FULL) | BIT(DISK_STUCK) | BIT(SYNC_FAILS))
 
-static const uint64_t profile_kinds[ZK_FUZZ_PROFILES] = {
-    [ZK_FUZZ_QUIET] = 0,
-    [ZK_FUZZ_NETWORK] = KINDS_NETWORK | BIT(HOLDER) | BIT(CHAIN),
-    [ZK_FUZZ_CRASH] = KINDS_CRASH | KINDS_POWER | BIT(PAUSE) | BIT(MEMORY) | BIT(CHAIN),
-    [ZK_FUZZ_DISK] = KINDS_DISK | KINDS_LOSS | KINDS_CRASH | KINDS_POWER | BIT(CHAIN),
-    [ZK_FUZZ_CLOCK] = KINDS_CLOCK | BIT(PAUSE),
-    [ZK_FUZZ_RECONFIG] =
-        BIT(RECONFIG) | BIT(CRASH) | BIT(CUT) | BIT(EVENT) | KINDS_POWER | BIT(CHAIN),
-    [ZK_FUZZ_DAMAGE] = BIT(DECAY) | KINDS_CRASH | BIT(PAUSE) | BIT(CUT) | BIT(CHAIN),
-    [ZK_FUZZ_ALL] = KINDS_USUAL,
-    [ZK_FUZZ_BYZANTINE] =
-        KINDS_LIES | BIT(CRASH) | BIT(EVENT) | BIT(PAUSE) | BIT(CUT) | BIT(BREAK) | BIT(RECONFIG),
-    [ZK_FUZZ_SASL] = KINDS_USUAL & ~BIT(CALM),
+/* The documented seeds depend on this order. A new kind needs no entry. */
+static const uint8_t first_kinds[] = {
+    KIND_CRASH,     KIND_SITE,       KIND_EVENT,       KIND_POWER,       KIND_TEAR,
+    KIND_PAUSE,     KIND_CUT,        KIND_HOLD,        KIND_BREAK,       KIND_SLOW_LINK,
+    KIND_LATE,      KIND_NARROW,     KIND_DISK_ERROR,  KIND_DISK_FULL,   KIND_DISK_STUCK,
+    KIND_DISK_SLOW, KIND_SYNC_FAILS, KIND_SYNC_LIES,   KIND_WIPE,        KIND_OLD_DISK,
+    KIND_DAMAGE,    KIND_CLOCK_JUMP, KIND_CLOCK_DRIFT, KIND_CLOCK_STOPS, KIND_MEMORY};
+
+static const struct fault_profile profiles[ZK_FUZZ_PROFILES] = {
+    [ZK_FUZZ_NETWORK] = {IN_NETWORK, BIT(HOLDER) | BIT(CHAIN)},
+    [ZK_FUZZ_CRASH] = {IN_CRASH, BIT(CHAIN)},
+    [ZK_FUZZ_DISK] = {IN_DISK | IN_LOSS, BIT(CHAIN)},
+    [ZK_FUZZ_CLOCK] = {IN_CLOCK, 0},
+    [ZK_FUZZ_RECONFIG] = {0, BIT(RECONFIG) | BIT(CRASH) | BIT(CUT) | BIT(EVENT) | KINDS_POWER |
+                                 BIT(CHAIN)},
+    [ZK_FUZZ_DAMAGE] = {0, BIT(DECAY) | KINDS_CRASH | BIT(PAUSE) | BIT(CUT) | BIT(CHAIN)},
+    [ZK_FUZZ_ALL] = {IN_USUAL | IN_LOSS, BIT(RECONFIG) | KINDS_RARE},
+    [ZK_FUZZ_BYZANTINE] = {0, KINDS_LIES | BIT(CRASH) | BIT(EVENT) | BIT(PAUSE) | BIT(CUT) |
+                                  BIT(BREAK) | BIT(RECONFIG)},
+    [ZK_FUZZ_SASL] = {IN_USUAL | IN_LOSS, BIT(RECONFIG) | (KINDS_RARE & ~BIT(CALM))},
 };
 
 static const struct kind_rule rules[KIND_COUNT] = {
@@ -52,7 +57,7 @@ static const struct kind_rule rules[KIND_COUNT] = {
 
 /* Each row makes one choice of the part `rare-kinds`. */
 static const struct {
-    enum kind kind;
+    uint32_t kind;
     uint32_t worlds, of; /* the share of the worlds that have it */
 } rares[RARE_COUNT] = {
     [RARE_SETTINGS] = {KIND_SETTINGS, 1, 2}, [RARE_LOAD] = {KIND_RARE_LOAD, 1, 8},
@@ -62,41 +67,57 @@ static const struct {
     [RARE_PRESSURE] = {KIND_PRESSURE, 1, 4}, [RARE_CHAIN] = {KIND_CHAIN, 1, 2},
 };
 
-/* Rare kinds are only in some worlds, so that they do not hide bugs that need nothing rare. */
-static uint64_t draw_rare_kinds(struct fuzz *fuzz)
+kind_set fuzz_kinds_in(uint32_t common)
 {
-    uint64_t kinds = fuzz->ask->profile == ZK_FUZZ_DAMAGE ? BIT(DECAY) : 0;
+    return fault_kinds_in(common) & fault_kinds_for(FOR_ZOOKEEPER) & ~BIT(STALL);
+}
+
+static kind_set kinds_of_profile(const struct random_ask *ask)
+{
+    return fuzz_kinds_in(profiles[ask->profile].common) | profiles[ask->profile].further;
+}
+
+/* Rare kinds are only in some worlds, so that they do not hide bugs that need nothing rare. */
+static kind_set draw_rare_kinds(struct fuzz *fuzz)
+{
+    kind_set kinds = fuzz->ask->profile == ZK_FUZZ_DAMAGE ? BIT(DECAY) : 0;
 
     random_part_enter(&fuzz->draws, PART_RARE_KINDS);
     for (uint32_t i = 0; i < RARE_COUNT; i++) {
-        kinds |= fuzz_below(fuzz, rares[i].of) < rares[i].worlds ? 1ull << rares[i].kind : 0;
+        kinds |= fuzz_below(fuzz, rares[i].of) < rares[i].worlds ? kind_set_of(rares[i].kind) : 0;
     }
     kinds |= fuzz_chooses_sasl(fuzz) ? BIT(SASL) : 0;
-    return kinds & (profile_kinds[fuzz->ask->profile] |
-                    (fuzz_is_byzantine_world(fuzz) ? 0 : KINDS_EVERYWHERE));
+    return kinds &
+           (kinds_of_profile(fuzz->ask) | (fuzz_is_byzantine_world(fuzz) ? 0 : KINDS_EVERYWHERE));
 }
 
 /* Some worlds have few kinds of faults, others many, and one of sixteen has none, unless it is
  * Byzantine. */
-static uint64_t draw_faults(struct fuzz *fuzz)
+static kind_set draw_faults(struct fuzz *fuzz)
 {
-    const uint64_t all = profile_kinds[fuzz->ask->profile] & ~KINDS_RARE;
+    const kind_set all = kinds_of_profile(fuzz->ask) & ~KINDS_RARE;
     const bool none = fuzz_one_in(fuzz, 16) && !fuzz_is_byzantine_world(fuzz);
     const uint64_t keep = fuzz_between(fuzz, 1, 4);
-    uint64_t kinds = all;
+    const kind_set chosen_here =
+        fuzz_kinds_in(IN_USUAL | IN_LOSS) | BIT(RECONFIG) | (KINDS_BEHAVIOURS & ~KINDS_SCHEMES);
+    kind_set kinds = all;
 
-    for (uint32_t kind = 0; kind < KIND_SETTINGS; kind++) {
-        kinds &= fuzz_below(fuzz, 6) >= keep ? ~(1ull << kind) : UINT64_MAX;
+    for (uint32_t place = 0; place < fuzz->order.count; place++) {
+        const uint32_t kind = fuzz->order.kinds[place];
+
+        if (kind_set_has(chosen_here, kind) && fuzz_below(fuzz, 6) >= keep) {
+            kinds &= ~kind_set_of(kind);
+        }
     }
     return none ? 0 : (kinds & ~KINDS_POWER) == 0 ? all : kinds;
 }
 
-static uint64_t fit_to_programs(struct fuzz *fuzz, uint64_t kinds)
+static kind_set fit_to_programs(struct fuzz *fuzz, kind_set kinds)
 {
     const struct random_ask *ask = fuzz->ask;
 
     /* The worlds of applications are too costly to waste. */
-    kinds = ask->traits.has_applications ? profile_kinds[ask->profile] : kinds;
+    kinds = ask->traits.has_applications ? kinds_of_profile(ask) : kinds;
     kinds &= fuzz_kinds_for_programs(fuzz);
     kinds |= ask->traits.has_applications && ask->profile == ZK_FUZZ_DAMAGE ? BIT(WIPE) : 0;
     if (ask->traits.has_programs && ask->profile == ZK_FUZZ_ALL &&
@@ -108,11 +129,11 @@ static uint64_t fit_to_programs(struct fuzz *fuzz, uint64_t kinds)
 
 /* A calm world has only its theme's faults, or else one more chain. No theme has over five
  * voters. */
-static uint64_t fit_to_theme(struct fuzz *fuzz, uint64_t kinds)
+static kind_set fit_to_theme(struct fuzz *fuzz, kind_set kinds)
 {
     const bool disturbed = !fuzz_one_in(fuzz, 3) && (kinds & BIT(EVENT)) != 0;
 
-    kinds &= fuzz->ask->servers > 5 ? ~BIT(CALM) : UINT64_MAX;
+    kinds &= fuzz->ask->servers > 5 ? ~BIT(CALM) : KINDS_EVERY;
     if ((kinds & ~fuzz->ask->omit & BIT(CALM)) == 0) {
         return kinds;
     }
@@ -121,8 +142,10 @@ static uint64_t fit_to_theme(struct fuzz *fuzz, uint64_t kinds)
 
 void fuzz_choose_kinds(struct fuzz *fuzz)
 {
-    uint64_t kinds = draw_rare_kinds(fuzz);
+    kind_set kinds = draw_rare_kinds(fuzz);
 
+    fuzz->order =
+        kind_order_make(first_kinds, ARRAY_COUNT(first_kinds), random_known_kinds(&zk_fuzz));
     random_part_enter(&fuzz->draws, PART_KINDS);
     fuzz->faults_ms = fuzz_spread(fuzz, 5000, 30000);
     kinds = kind_rules_apply(rules, KIND_COUNT, kinds | draw_faults(fuzz), &fuzz->draws);

@@ -2,14 +2,13 @@
  * leader has little memory for that. So its packets go through lag files. */
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define KINDS_LAG \
-    (1ull << KIND_HOLD | 1ull << KIND_NARROW | 1ull << KIND_PAUSE | 1ull << KIND_SLOW_LINK)
+#define KINDS_LAG (BIT(HOLD) | BIT(NARROW) | BIT(PAUSE) | BIT(SLOW_LINK))
 
 static bool fuzz_lags(struct fuzz *fuzz)
 {
     random_part_enter(&fuzz->draws, PART_LAG_SETTINGS);
     return (fuzz_one_in(fuzz, 2) || fuzz->observers > 0) && fuzz->voters > 1 &&
-           !fuzz->ask->traits.has_commands && fuzz_has(fuzz, 1ull << KIND_SETTINGS) &&
+           !fuzz->ask->traits.has_commands && fuzz_has(fuzz, BIT(SETTINGS)) &&
            (fuzz->drawn & KINDS_LAG) != 0;
 }
 
@@ -31,14 +30,14 @@ void fuzz_put_lag_fault(struct fuzz *fuzz)
         "full self nth=1 for 4s", "full self nth=[1..9] for 4s", "full self for [5..2000]ms"};
 
     random_part_enter(&fuzz->draws, PART_LAG_FAULT);
-    if (!fuzz_one_in(fuzz, 4) && (fuzz->drawn >> KIND_DISK_FULL & 1) != 0) {
-        if (fuzz_has(fuzz, 1ull << KIND_DISK_FULL)) {
+    if (!fuzz_one_in(fuzz, 4) && kind_set_has(fuzz->drawn, KIND_DISK_FULL)) {
+        if (fuzz_has(fuzz, BIT(DISK_FULL))) {
             fuzz_print(fuzz, "at 0s\nbefore any appends lag.* until #ms", fuzz->faults_ms);
             fuzz_put(fuzz, fuzz_one_in(fuzz, 2) ? "\n          " : ", 3rd\n          ");
             fuzz_print(fuzz, FUZZ_PICK(fuzz, full_disks));
             fuzz_put(fuzz, "\n");
         }
-    } else if (fuzz_has(fuzz, 1ull << KIND_EVENT)) {
+    } else if (fuzz_has(fuzz, BIT(EVENT))) {
         fuzz_put_fault_on(fuzz, 0, "on any appends lag.*");
     }
 }
@@ -47,7 +46,7 @@ void fuzz_put_lag_fault(struct fuzz *fuzz)
 void fuzz_write_lag(void *context)
 {
     static const struct {
-        enum kind kind;
+        uint32_t kind;
         const char *words;
     } causes[] = {{KIND_HOLD, "hold all -> s# for [300..2000]ms\n"},
                   {KIND_NARROW, "narrow all -> s# [100..800] for [1000..3000]ms\n"},
@@ -64,7 +63,7 @@ void fuzz_write_lag(void *context)
     }
     random_part_enter(&fuzz->draws, PART_LAG);
     server = fuzz->observers > 0 ? fuzz->voters + 1 : fuzz_between(fuzz, 1, fuzz->voters - 1);
-    for (cause = fuzz_below(fuzz, 4); (fuzz->drawn >> causes[cause].kind & 1) == 0;) {
+    for (cause = fuzz_below(fuzz, 4); !kind_set_has(fuzz->drawn, causes[cause].kind);) {
         cause = (cause + 1) % 4;
     }
     at_ms = fuzz_between(fuzz, 500, fuzz->faults_ms - 3000);
@@ -78,7 +77,7 @@ void fuzz_write_lag(void *context)
     fuzz_enter(fuzz, WORLD_TIMELINE);
     fuzz_print(fuzz, "at #ms c80 create /lag\n          c81 create /lagging -e\nat +100ms\n",
                at_ms);
-    if (fuzz_has(fuzz, 1ull << causes[cause].kind)) {
+    if (fuzz_has(fuzz, kind_set_of(causes[cause].kind))) {
         fuzz_put(fuzz, "          ");
         fuzz_print(fuzz, causes[cause].words, server);
     }

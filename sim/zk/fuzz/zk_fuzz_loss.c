@@ -16,7 +16,7 @@ void fuzz_put_refusal(struct fuzz *fuzz, uint64_t server)
 }
 
 /* Print the rest of a line that waits for `expendable`, its actions, and the restart. */
-static void put_destruction(struct fuzz *fuzz, enum kind kind, uint64_t server)
+static void put_destruction(struct fuzz *fuzz, uint32_t kind, uint64_t server)
 {
     static const char *const damage[] = {"rot s# log.*",         "rot s# snapshot.*",
                                          "misdirect s# log.*",   "misdirect s# snapshot.*",
@@ -34,7 +34,7 @@ static void put_destruction(struct fuzz *fuzz, enum kind kind, uint64_t server)
     fuzz_print(fuzz, "\n          forgive s#\nat +[1..2000]ms start s#\n", server, server);
 }
 
-void fuzz_put_loss(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
+void fuzz_put_loss(struct fuzz *fuzz, uint32_t kind, uint64_t at_ms)
 {
     const uint64_t server = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
     const uint64_t after_ms = at_ms + fuzz_spread(fuzz, 1, kind == KIND_SYNC_LIES ? 500 : 4000);
@@ -54,7 +54,7 @@ void fuzz_put_loss(struct fuzz *fuzz, enum kind kind, uint64_t at_ms)
     }
 }
 
-void fuzz_put_chained_loss_begin(struct fuzz *fuzz, enum kind kind, uint64_t server)
+void fuzz_put_chained_loss_begin(struct fuzz *fuzz, uint32_t kind, uint64_t server)
 {
     struct bytes *section = fuzz_begin_kind(fuzz, kind);
 
@@ -64,7 +64,7 @@ void fuzz_put_chained_loss_begin(struct fuzz *fuzz, enum kind kind, uint64_t ser
 }
 
 /* A server that then refuses to start stays down until the repairs. */
-void fuzz_put_chained_loss(struct fuzz *fuzz, enum kind kind, uint64_t server)
+void fuzz_put_chained_loss(struct fuzz *fuzz, uint32_t kind, uint64_t server)
 {
     struct bytes *section = fuzz_begin_kind(fuzz, kind);
 

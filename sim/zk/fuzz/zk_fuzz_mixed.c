@@ -359,18 +359,17 @@ static void put_disturbance(struct fuzz *fuzz, uint64_t client, uint64_t at_ms)
 
     if (what == 0) {
         fuzz_print(fuzz, "at #ms\nat +#us c# move s#\n", at_ms, after_us, client, server);
-    } else if (what <= 2 && fuzz_has(fuzz, 1ull << KIND_CUT) &&
-               fuzz_has(fuzz, 1ull << KIND_BREAK)) {
+    } else if (what <= 2 && fuzz_has(fuzz, BIT(CUT)) && fuzz_has(fuzz, BIT(BREAK))) {
         fuzz_print(fuzz, "at #ms break c# <-> all\n", at_ms, client);
         fuzz_print(fuzz, "at #ms cut c# <-> all for #ms\n", at_ms, client, for_ms);
-    } else if (what == 3 && fuzz_has(fuzz, 1ull << KIND_BREAK)) {
+    } else if (what == 3 && fuzz_has(fuzz, BIT(BREAK))) {
         fuzz_print(fuzz, "at #ms\nat +#us break clients <-> all\n", at_ms, after_us);
-    } else if (what == 4 && fuzz_has(fuzz, 1ull << KIND_CRASH)) {
+    } else if (what == 4 && fuzz_has(fuzz, BIT(CRASH))) {
         fuzz_print(fuzz, "at #ms\nat +#us crash leader for #ms\n", at_ms, after_us, for_ms);
-    } else if (what == 5 && fuzz_has(fuzz, 1ull << KIND_EVENT)) {
+    } else if (what == 5 && fuzz_has(fuzz, BIT(EVENT))) {
         fuzz_print(fuzz, "at #ms\non any sends EVENT until #ms, #th\n", at_ms, at_ms + 200, nth);
         fuzz_print(fuzz, "          crash self for #ms\n", for_ms);
-    } else if (what == 6 && fuzz_has(fuzz, 1ull << KIND_BREAK)) {
+    } else if (what == 6 && fuzz_has(fuzz, BIT(BREAK))) {
         fuzz_print(fuzz, "at #ms\non any receives EVENT until #ms, #th\n", at_ms, at_ms + 200, nth);
         fuzz_put(fuzz, "          break self <-> peer\n");
     }

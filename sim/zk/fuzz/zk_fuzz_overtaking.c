@@ -7,7 +7,7 @@
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 struct scene_step {
-    enum kind kind; /* `--omit` of this kind removes the step */
+    uint32_t kind; /* `--omit` of this kind removes the step */
     const char *words;
 };
 
@@ -105,7 +105,7 @@ void fuzz_write_overtaking(struct fuzz *fuzz)
     bool reconfigures = fuzz_one_in(fuzz, 2);
 
     fuzz->observers = (uint32_t)fuzz_below(fuzz, 3);
-    fuzz_allow(fuzz, 1ull << KIND_DISK_ERROR);
+    fuzz_allow(fuzz, BIT(DISK_ERROR));
     fuzz_add_options(fuzz, fuzz_one_in(fuzz, 3) ? " snapcount=[4..12]" : "");
     fuzz_set(fuzz, "maxSessionTimeout=60000");
     fuzz_set(fuzz, reconfigures ? FUZZ_RECONFIG : "");

@@ -20,7 +20,7 @@ static void put_shutdown(struct fuzz *fuzz, uint64_t at_ms)
 static void put_hand_over(struct fuzz *fuzz, uint64_t at_ms)
 {
     static const struct {
-        enum kind kind;
+        uint32_t kind;
         const char *words;
     } faults[] = {
         {KIND_CRASH, "at +[50..20000]us crash <server> for [5..3000]ms\n"},
@@ -31,7 +31,7 @@ static void put_hand_over(struct fuzz *fuzz, uint64_t at_ms)
     uint64_t fault = fuzz_below(fuzz, 2ull * ARRAY_COUNT(faults));
 
     fuzz_print(fuzz, "at #ms leader hand-over\n", at_ms);
-    if (fault < ARRAY_COUNT(faults) && fuzz_has(fuzz, 1ull << faults[fault].kind)) {
+    if (fault < ARRAY_COUNT(faults) && fuzz_has(fuzz, kind_set_of(faults[fault].kind))) {
         fuzz_print(fuzz, faults[fault].words);
     }
 }

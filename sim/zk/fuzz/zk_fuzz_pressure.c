@@ -9,7 +9,7 @@ void fuzz_choose_pressure_settings(struct fuzz *fuzz)
 {
     struct draws outer = fuzz->draws;
 
-    if (fuzz_has(fuzz, 1ull << KIND_PRESSURE)) {
+    if (fuzz_has(fuzz, BIT(PRESSURE))) {
         random_part_enter(&fuzz->draws, PART_PRESSURE_SETTINGS);
         fuzz_set(fuzz, "terrarium.sendQueueBytes=#", fuzz_spread(fuzz, 16, 2000));
         fuzz_set(fuzz, "terrarium.unreadBytes=#", fuzz_spread(fuzz, 100, 30000));
@@ -25,7 +25,7 @@ void fuzz_put_pressure_client(struct fuzz *fuzz, uint64_t client)
     struct draws outer = fuzz->draws;
 
     random_part_enter_variant(&fuzz->draws, PART_PRESSURE_CLIENTS, client - 1);
-    if (fuzz_has(fuzz, 1ull << KIND_PRESSURE) && !fuzz_one_in(fuzz, 5)) {
+    if (fuzz_has(fuzz, BIT(PRESSURE)) && !fuzz_one_in(fuzz, 5)) {
         fuzz_print(fuzz, " socket=#", fuzz_spread(fuzz, 16, 1000));
         /* The last write of c1 has a deadline, and would wait behind its backlog. */
         if (client != 1 && !fuzz_one_in(fuzz, 3)) {
@@ -57,13 +57,12 @@ void fuzz_write_pressure(void *context)
                    fuzz->faults_ms);
         fuzz_print(fuzz, FUZZ_PICK(fuzz, bursts));
         deaf_ms = fuzz_one_in(fuzz, 3) ? fuzz_spread(fuzz, 10, 1400) : 0;
-        if (deaf_ms != 0 && fuzz_has(fuzz, 1ull << KIND_PAUSE)) {
+        if (deaf_ms != 0 && fuzz_has(fuzz, BIT(PAUSE))) {
             fuzz_print(fuzz, "\n          deaf c<client> for #ms", deaf_ms);
         }
         fuzz_put(fuzz, "\n");
     }
-    for (uint64_t left = fuzz_between(fuzz, 1, 3); left > 0 && fuzz_has(fuzz, 1ull << KIND_EVENT);
-         left--) {
+    for (uint64_t left = fuzz_between(fuzz, 1, 3); left > 0 && fuzz_has(fuzz, BIT(EVENT)); left--) {
         fuzz_put_fault_on(fuzz, fuzz_between(fuzz, 100, fuzz->faults_ms), "on any notes waits");
     }
 }

@@ -9,24 +9,21 @@
 /* ---- what the programs can take ---- */
 
 /* Faults of clocks are missing, because no lease survives them. */
-#define KINDS_FOR_APPLICATIONS                                                        \
-    (1ull << KIND_CRASH | 1ull << KIND_SITE | 1ull << KIND_PAUSE | 1ull << KIND_CUT | \
-     1ull << KIND_BREAK | 1ull << KIND_SLOW_LINK | 1ull << KIND_DISK_STUCK | 1ull << KIND_HOLDER)
-/* Apache does not fsync its snapshots or directories, and may hang after a disk error. */
-#define KINDS_FOR_APACHE                                                                        \
-    (KINDS_CRASH | KINDS_NETWORK | KINDS_CLOCK | 1ull << KIND_PAUSE | 1ull << KIND_DISK_STUCK | \
-     1ull << KIND_DISK_SLOW | 1ull << KIND_HOLDER)
-/* The other kinds need hooks in the server, or its admin commands, or checks that are off. */
-#define KINDS_FOR_BINARIES (KINDS_FOR_APACHE | KINDS_POWER | KINDS_DISK | 1ull << KIND_SETTINGS)
+#define KINDS_FOR_APPLICATIONS                                                      \
+    (BIT(CRASH) | BIT(SITE) | BIT(PAUSE) | BIT(CUT) | BIT(BREAK) | BIT(SLOW_LINK) | \
+     BIT(DISK_STUCK) | BIT(HOLDER))
 
-static uint64_t kinds_for(const struct traits *traits)
+/* The other kinds need hooks in the server, or its admin commands, or checks that are off. */
+static kind_set kinds_for(const struct traits *traits)
 {
-    return (traits->has_applications ? KINDS_FOR_APPLICATIONS : UINT64_MAX) &
-           (traits->has_apache ? KINDS_FOR_APACHE : UINT64_MAX) &
-           (traits->has_binaries ? KINDS_FOR_BINARIES : UINT64_MAX);
+    const kind_set real = (fuzz_kinds_in(IN_USUAL) & ~BIT(MEMORY)) | BIT(HOLDER);
+
+    return (traits->has_applications ? KINDS_FOR_APPLICATIONS : KINDS_EVERY) &
+           (traits->has_apache ? real & ~fault_kinds_breaking_apache() : KINDS_EVERY) &
+           (traits->has_binaries ? real | BIT(SETTINGS) : KINDS_EVERY);
 }
 
-uint64_t fuzz_kinds_for_programs(const struct fuzz *fuzz)
+kind_set fuzz_kinds_for_programs(const struct fuzz *fuzz)
 {
     return kinds_for(&fuzz->ask->traits);
 }
@@ -63,15 +60,15 @@ static uint32_t usual_voters(const struct random_ask *ask)
 
 /* ---- the operator ---- */
 
-uint64_t fuzz_operator_kinds(const struct random_ask *ask)
+kind_set fuzz_operator_kinds(const struct random_ask *ask)
 {
     const struct programs *programs = programs_of(&ask->traits);
 
     if (!ask->traits.has_programs) {
         return 0;
     }
-    return (actions_have(programs, PART_ACTION) ? 1ull << KIND_ACTION : 0) |
-           (actions_have(programs, PART_NEXT) ? 1ull << KIND_UPGRADE : 0);
+    return (actions_have(programs, PART_ACTION) ? BIT(ACTION) : 0) |
+           (actions_have(programs, PART_NEXT) ? BIT(UPGRADE) : 0);
 }
 
 void fuzz_write_actions(void *context)
@@ -89,10 +86,10 @@ void fuzz_write_actions(void *context)
         text_format(&name, "s%u", op.servers + 1);
         names[op.servers] = span_text(name.at);
     }
-    if (fuzz_has(fuzz, 1ull << KIND_ACTION)) {
+    if (fuzz_has(fuzz, BIT(ACTION))) {
         random_scatter_actions(&op, PART_ACTIONS, fuzz->faults_ms);
     }
-    if (fuzz_has(fuzz, 1ull << KIND_UPGRADE)) {
+    if (fuzz_has(fuzz, BIT(UPGRADE))) {
         random_scatter_upgrades(&op, PART_ACTIONS, fuzz->faults_ms);
     }
 }
@@ -168,7 +165,7 @@ static void put_target(struct fuzz *fuzz, const struct base *base, bool holder, 
 static void put_fault(struct fuzz *fuzz, const struct base *base)
 {
     static const struct {
-        enum kind kind;
+        uint32_t kind;
         const char *words;
     } rows[] = {
         {KIND_CUT, "isolate @"},
@@ -190,11 +187,11 @@ static void put_fault(struct fuzz *fuzz, const struct base *base)
     uint64_t at_ms = fuzz_between(fuzz, 1, fuzz->faults_ms);
     uint64_t for_ms =
         fuzz_one_in(fuzz, 2) ? fuzz_spread(fuzz, 50, 8000) : fuzz_between(fuzz, 8, 45) * 1000;
-    bool holder = !fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, 1ull << KIND_HOLDER);
+    bool holder = !fuzz_one_in(fuzz, 3) && fuzz_has(fuzz, BIT(HOLDER));
     uint64_t client = fuzz_below(fuzz, UINT32_MAX);
     const char *mark = strchr(rows[row].words, '@');
 
-    if (!fuzz_has(fuzz, 1ull << rows[row].kind)) {
+    if (!fuzz_has(fuzz, kind_set_of(rows[row].kind))) {
         return;
     }
     fuzz_print(fuzz, "at #ms ", at_ms);
@@ -215,7 +212,7 @@ static void put_lost_message(struct fuzz *fuzz, const struct base *base)
 {
     static const char *const ordinals[] = {"", ", 2nd", ", 3rd", ", 4th", ", 5th", ", 6th"};
     uint64_t client = fuzz_below(fuzz, UINT32_MAX);
-    bool lasts = fuzz_one_in(fuzz, 5) && fuzz_has(fuzz, 1ull << KIND_CUT);
+    bool lasts = fuzz_one_in(fuzz, 5) && fuzz_has(fuzz, BIT(CUT));
 
     fuzz_print(fuzz, "at #ms\nbefore    ", fuzz_between(fuzz, 1, fuzz->faults_ms));
     put_target(fuzz, base, false, client);
@@ -229,11 +226,11 @@ static void put_lost_message(struct fuzz *fuzz, const struct base *base)
 static void put_ensemble_faults(struct fuzz *fuzz)
 {
     random_part_enter(&fuzz->draws, PART_ENSEMBLE_PAUSE);
-    if (fuzz_one_in(fuzz, 6) && fuzz_has(fuzz, 1ull << KIND_PAUSE)) {
+    if (fuzz_one_in(fuzz, 6) && fuzz_has(fuzz, BIT(PAUSE))) {
         fuzz_print(fuzz, "at #ms pause all for [1..20]s\n", fuzz_between(fuzz, 1, fuzz->faults_ms));
     }
     random_part_enter(&fuzz->draws, PART_ENSEMBLE_WIPE);
-    if (fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_WIPE)) {
+    if (fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, BIT(WIPE))) {
         fuzz_print(fuzz,
                    "at #ms allow-fork\n          crash all\n          wipe all\n"
                    "at +[1..10]s start all\n",
@@ -271,12 +268,12 @@ void fuzz_write_applications(struct fuzz *fuzz)
     }
     put_ensemble_faults(fuzz);
     fuzz_write_actions(fuzz);
-    if (fuzz_has(fuzz, 1ull << KIND_STALL)) {
+    if (fuzz_has(fuzz, BIT(STALL))) {
         random_put_stalls(&fuzz->draws, PART_STALLS, "clients", fuzz->faults_ms, fuzz->out);
     }
     for (uint64_t i = 0; i < LOST_MESSAGES_MOST; i++) {
         random_part_enter_variant(&fuzz->draws, PART_LOST_MESSAGES, i);
-        if (fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, 1ull << KIND_BREAK)) {
+        if (fuzz_one_in(fuzz, 2) && fuzz_has(fuzz, BIT(BREAK))) {
             put_lost_message(fuzz, &base);
         }
     }
@@ -333,14 +330,14 @@ bool fuzz_describe_dense(const struct random_ask *ask, struct dense_system *syst
 
     read_base(&base);
     *system = (struct dense_system){
-        .kinds = kinds_for(&ask->traits) | fuzz_operator_kinds(ask) | 1ull << KIND_EPISODE |
-                 1ull << KIND_EVENT | (applications ? 0 : 1ull << KIND_STALL),
+        .kinds = kinds_for(&ask->traits) | fuzz_operator_kinds(ask) | BIT(EPISODE) | BIT(EVENT) |
+                 (applications ? 0 : BIT(STALL)),
         .lines = applications ? application_lines : server_lines,
         .write_setup = write_dense_setup,
         .workload = applications ? NULL : server_workload,
         .warmup = applications ? NULL : "leader ready",
         .elected = "notes established",
-        .holder = base.has_holder && (ask->omit >> KIND_HOLDER & 1) == 0 ? "holder" : NULL,
+        .holder = base.has_holder && !kind_set_has(ask->omit, KIND_HOLDER) ? "holder" : NULL,
         .checks_recovery = !applications};
     return !ask->traits.has_apache;
 }

@@ -66,7 +66,7 @@ void fuzz_write_contention(struct fuzz *fuzz)
         counter -= fuzz_below(fuzz, 40);
         fuzz_add(fuzz, WORLD_SETUP, "history   all base=1:# zxid=1:#\n", counter, counter + 2);
     }
-    fuzz->kinds |= 1ull << KIND_CUT | 1ull << KIND_BREAK | (crashes ? KINDS_CRASH : 0);
+    fuzz->kinds |= BIT(CUT) | BIT(BREAK) | (crashes ? KINDS_CRASH : 0);
     fuzz_write_queries(fuzz, 500 + rounds * CONTENTION_ROUND_MS);
     fuzz_write_mixed_rounds(fuzz, rounds, CONTENTION_ROUND_MS);
     fuzz_print(fuzz, "at #ms\nwithin 10s <expect> converged all\n",

@@ -85,11 +85,11 @@ static void put_power(void *context)
     struct fuzz *fuzz = context;
     const char *words = how[fuzz_below(fuzz, 6)];
 
-    if (!fuzz_has(fuzz, 1ull << KIND_POWER)) {
+    if (!fuzz_has(fuzz, BIT(POWER))) {
         return;
     }
-    fuzz_put(fuzz, strcmp(words, " disk=tear") == 0 && !fuzz_has(fuzz, 1ull << KIND_TEAR) ? " power"
-                                                                                          : words);
+    fuzz_put(fuzz,
+             strcmp(words, " disk=tear") == 0 && !fuzz_has(fuzz, BIT(TEAR)) ? " power" : words);
 }
 
 uint64_t fuzz_draw_node(struct fuzz *fuzz)
@@ -266,11 +266,11 @@ void fuzz_enter(struct fuzz *fuzz, enum world_section section)
     fuzz->out = &fuzz->world->sections[section];
 }
 
-struct bytes *fuzz_begin_kind(struct fuzz *fuzz, enum kind kind)
+struct bytes *fuzz_begin_kind(struct fuzz *fuzz, uint32_t kind)
 {
     struct bytes *section = fuzz->out;
 
-    fuzz->out = fuzz_has(fuzz, 1ull << kind) ? section : &fuzz->world->omitted;
+    fuzz->out = fuzz_has(fuzz, kind_set_of(kind)) ? section : &fuzz->world->omitted;
     return section;
 }
 

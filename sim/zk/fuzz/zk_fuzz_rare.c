@@ -100,13 +100,13 @@ static uint64_t workload_of(struct fuzz *fuzz)
 
 bool fuzz_sets_long_watches(struct fuzz *fuzz)
 {
-    return fuzz_has(fuzz, 1ull << KIND_RARE_LOAD) &&
+    return fuzz_has(fuzz, BIT(RARE_LOAD)) &&
            strstr(workloads[workload_of(fuzz)].once, LONG_NAME) != NULL;
 }
 
 void fuzz_add_workload_options(struct fuzz *fuzz)
 {
-    if (fuzz_has(fuzz, 1ull << KIND_RARE_LOAD)) {
+    if (fuzz_has(fuzz, BIT(RARE_LOAD))) {
         fuzz_add_options(fuzz, workloads[workload_of(fuzz)].cluster);
     }
 }

@@ -63,7 +63,7 @@ void fuzz_choose_sasl_settings(struct fuzz *fuzz)
     static const char *const supers[] = {"", "superUser=admin", "superUser.ops=admin"};
     const struct draws outer = fuzz->draws;
 
-    if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
+    if (!fuzz_has(fuzz, BIT(SASL))) {
         return;
     }
     random_part_enter(&fuzz->draws, PART_SASL_SETTINGS);
@@ -72,7 +72,7 @@ void fuzz_choose_sasl_settings(struct fuzz *fuzz)
     fuzz_set(fuzz, fuzz_one_in(fuzz, 4) ? "allowSaslFailedClients=true" : "");
     fuzz->peers_log_in = fuzz_one_in(fuzz, 2) && fuzz->voters > 1;
     /* The extra clients of a rare load do not log in. */
-    fuzz->needs_login = fuzz_one_in(fuzz, 3) && (fuzz->drawn >> KIND_RARE_LOAD & 1) == 0;
+    fuzz->needs_login = fuzz_one_in(fuzz, 3) && !kind_set_has(fuzz->drawn, KIND_RARE_LOAD);
     fuzz_set(fuzz, fuzz->needs_login ? FUZZ_PICK(fuzz, enforcements) : "");
     add_users(fuzz);
     fuzz->draws = outer;
@@ -82,7 +82,7 @@ void fuzz_put_sasl_login(struct fuzz *fuzz, uint64_t client)
 {
     const struct draws outer = fuzz->draws;
 
-    if (!fuzz_has(fuzz, 1ull << KIND_SASL)) {
+    if (!fuzz_has(fuzz, BIT(SASL))) {
         return;
     }
     random_part_enter_item(&fuzz->draws, PART_SASL_LOGINS, 0, client);
@@ -122,7 +122,7 @@ static void put_takeover(struct fuzz *fuzz, uint64_t client)
 {
     uint64_t held_ms = fuzz_spread(fuzz, 20, 2000);
 
-    if (fuzz_has(fuzz, 1ull << KIND_HOLD)) {
+    if (fuzz_has(fuzz, BIT(HOLD))) {
         fuzz_print(fuzz, "hold c# -> all for #ms\nat +0s    ", client, held_ms);
     }
     fuzz_print(fuzz, "c# move host #\n", client, client == VISITOR ? fuzz->clients + 1 : client);

@@ -11,7 +11,7 @@
     "at +[50..1500]ms crash leader for [5..2000]ms\n"
 
 static const struct {
-    enum kind kind;
+    uint32_t kind;
     const char *lines;
 } schemes[] = {
     {KIND_FALSE_HISTORY,
@@ -120,7 +120,7 @@ static const struct {
                    "byz <faulty> on ACK set counter +[1000..9999] until <calm>\n"},
 };
 
-static const char *choose_lines(struct fuzz *fuzz, enum kind kind)
+static const char *choose_lines(struct fuzz *fuzz, uint32_t kind)
 {
     uint64_t first = 0;
     uint64_t count = 0;
@@ -133,7 +133,7 @@ static const char *choose_lines(struct fuzz *fuzz, enum kind kind)
     return schemes[first + fuzz_below(fuzz, count)].lines;
 }
 
-void fuzz_put_scheme(struct fuzz *fuzz, enum kind kind, uint64_t faulty)
+void fuzz_put_scheme(struct fuzz *fuzz, uint32_t kind, uint64_t faulty)
 {
     struct fuzz_scene *scene = &fuzz->scene;
     const char *lines = choose_lines(fuzz, kind);

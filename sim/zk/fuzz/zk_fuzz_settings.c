@@ -102,7 +102,7 @@ static uint32_t choose_row(struct fuzz *fuzz, uint64_t row, uint32_t chosen)
 {
     const uint32_t flags = settings[row].flags;
 
-    if (!setting_fits(fuzz, flags, chosen) || !fuzz_has(fuzz, 1ull << KIND_SETTINGS)) {
+    if (!setting_fits(fuzz, flags, chosen) || !fuzz_has(fuzz, BIT(SETTINGS))) {
         return 0;
     }
     fuzz_set(fuzz, settings[row].words);

@@ -20,10 +20,8 @@ enum {
     FUZZ_COMMANDS = 1 << 3, /* it has unmodified programs */
 };
 
-/* The kinds that zk_fuzz_faults.c writes. */
-#define KINDS_TIMED (((1ull << KIND_STALL) - 1) & ~(1ull << KIND_POWER) & ~KINDS_LIES & ~KINDS_RARE)
 /* The behaviours that forge or withhold the messages of a server. */
-#define KINDS_FORGED (KINDS_BEHAVIOURS & ~(1ull << KIND_TWIN | 1ull << KIND_BAD_CLIENT))
+#define KINDS_FORGED (KINDS_BEHAVIOURS & ~(BIT(TWIN) | BIT(BAD_CLIENT)))
 
 /* clang-format off */
 #define PART_MAP(X)                                                                                \
@@ -31,40 +29,40 @@ enum {
     X(CLUSTER, "cluster", .write = fuzz_write_cluster)                                             \
     X(CLIENTS, "clients", .write = fuzz_write_clients)                                             \
     X(RATES, "rates", .write = fuzz_write_rates)                                                   \
-    X(CHAINS, "chains", .items = FUZZ_CHAINS_MOST, .needs = 1ull << KIND_CHAIN,                    \
+    X(CHAINS, "chains", .items = FUZZ_CHAINS_MOST, .needs = BIT(CHAIN),                            \
       .write = fuzz_write_chains)                                                                  \
     X(DEVICES, "devices", .write = fuzz_write_devices)                                             \
-    X(SASL, "sasl", .needs = 1ull << KIND_SASL, .write = fuzz_write_sasl)                          \
+    X(SASL, "sasl", .needs = BIT(SASL), .write = fuzz_write_sasl)                                  \
     /* With reconfiguration, a server starts from the zoo.cfg that it has rewritten itself. */     \
-    X(PEER_LOGIN, "peer-login", .needs = 1ull << KIND_SASL | 1ull << KIND_CRASH,                   \
-      .excludes = 1ull << KIND_ALONE, .when = FUZZ_SEVERAL_VOTERS, .unless = FUZZ_JOINERS,         \
+    X(PEER_LOGIN, "peer-login", .needs = BIT(SASL) | BIT(CRASH),                                   \
+      .excludes = BIT(ALONE), .when = FUZZ_SEVERAL_VOTERS, .unless = FUZZ_JOINERS,                 \
       .write = fuzz_write_peer_login)                                                              \
     X(LOAD, "load", .write = fuzz_write_load)                                                      \
-    X(RARE_LOAD, "rare-load", .needs = 1ull << KIND_RARE_LOAD, .write = fuzz_write_rare_load)      \
-    X(ALONE, "alone", .needs = 1ull << KIND_ALONE, .write = fuzz_write_alone)                      \
+    X(RARE_LOAD, "rare-load", .needs = BIT(RARE_LOAD), .write = fuzz_write_rare_load)              \
+    X(ALONE, "alone", .needs = BIT(ALONE), .write = fuzz_write_alone)                              \
     /* With weights, a single server may be more than a minority. */                               \
-    X(DECAY, "decay", .needs = 1ull << KIND_DECAY, .when = FUZZ_SEVERAL_VOTERS,                    \
+    X(DECAY, "decay", .needs = BIT(DECAY), .when = FUZZ_SEVERAL_VOTERS,                            \
       .unless = FUZZ_WEIGHTS, .write = fuzz_write_decay)                                           \
     X(RECIPES, "recipes", .write = fuzz_write_recipes)                                             \
     X(MIXED, "mixed", .items = RANDOM_ITEMS_MAX, .write = fuzz_write_mixed)                        \
     X(QUERIES, "queries", .unless = FUZZ_COMMANDS, .write = write_queries)                         \
-    X(NAMES, "names", .needs = 1ull << KIND_NAMES, .write = fuzz_write_names)                      \
+    X(NAMES, "names", .needs = BIT(NAMES), .write = fuzz_write_names)                              \
     X(JOINERS, "joiners", .when = FUZZ_JOINERS, .write = fuzz_write_joiners)                       \
-    X(PLANNED, "planned", .items = FUZZ_PLANNED_MOST, .needs = 1ull << KIND_PLANNED,               \
+    X(PLANNED, "planned", .items = FUZZ_PLANNED_MOST, .needs = BIT(PLANNED),                       \
       .write = fuzz_write_planned)                                                                 \
-    X(FAULTS, "faults", .per_kind = KINDS_TIMED, .items = FUZZ_FAULTS_MOST,                        \
-      .excludes = 1ull << KIND_CHAIN, .write = fuzz_write_faults)                                  \
-    X(STALLS, "stalls", .variants = RANDOM_STALL_VARIANTS, .needs = 1ull << KIND_STALL,            \
+    X(FAULTS, "faults", .variants = KINDS_MAX, .items = FUZZ_FAULTS_MOST,                          \
+      .excludes = BIT(CHAIN), .write = fuzz_write_faults)                                          \
+    X(STALLS, "stalls", .variants = RANDOM_STALL_VARIANTS, .needs = BIT(STALL),                    \
       .write = write_stalls)                                                                       \
     X(ACTIONS, "actions", .variants = RANDOM_ACTION_VARIANTS,                                      \
-      .needs_any = 1ull << KIND_ACTION | 1ull << KIND_UPGRADE, .write = fuzz_write_actions)        \
-    X(HOLDER, "holder", .needs = 1ull << KIND_HOLDER, .write = fuzz_write_cut_holder)              \
-    X(PRESSURE, "pressure", .needs = 1ull << KIND_PRESSURE, .write = fuzz_write_pressure)          \
+      .needs_any = BIT(ACTION) | BIT(UPGRADE), .write = fuzz_write_actions)                        \
+    X(HOLDER, "holder", .needs = BIT(HOLDER), .write = fuzz_write_cut_holder)                      \
+    X(PRESSURE, "pressure", .needs = BIT(PRESSURE), .write = fuzz_write_pressure)                  \
     X(LAG, "lag", .write = fuzz_write_lag)                                                         \
-    X(FORGERIES, "forgeries", .per_kind = KINDS_FORGED, .items = RANDOM_ITEMS_MAX,                 \
+    X(FORGERIES, "forgeries", .variants = KINDS_MAX, .items = RANDOM_ITEMS_MAX,                    \
       .needs_any = KINDS_FORGED, .write = fuzz_write_forgeries)                                    \
-    X(TWIN, "twin", .needs = 1ull << KIND_TWIN, .write = fuzz_write_twin)                          \
-    X(BAD_CLIENT, "bad-client", .needs = 1ull << KIND_BAD_CLIENT, .write = fuzz_write_bad_client)  \
+    X(TWIN, "twin", .needs = BIT(TWIN), .write = fuzz_write_twin)                                  \
+    X(BAD_CLIENT, "bad-client", .needs = BIT(BAD_CLIENT), .write = fuzz_write_bad_client)          \
     X(END, "end", .write = fuzz_write_end)                                                         \
     /* the kinds of faults */                                                                      \
     X(KINDS, "kinds")                                                                              \
@@ -86,7 +84,7 @@ enum {
     X(OWNERS, "owners")                                                                            \
     X(RARE_WORKLOAD, "rare-workload")                                                              \
     X(MIXED_FEATURES, "mixed-features")                                                            \
-    X(NEAR_REQUESTS, "near-requests", .per_kind = KINDS_TIMED, .items = FUZZ_FAULTS_MOST)          \
+    X(NEAR_REQUESTS, "near-requests", .variants = KINDS_MAX, .items = FUZZ_FAULTS_MOST)            \
     X(SLOW_DISKS, "slow-disks")                                                                    \
     X(EXPECTATIONS, "expectations")                                                                \
     /* calm worlds */                                                                              \
