@@ -4,6 +4,7 @@
 
 #include "command/command.h"
 #include "sim/search/guided/edges.h"
+#include "sim/support/protocol_traits.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -44,7 +45,7 @@ bool guided_program_enter(int argc, char **argv)
                            "or install both again");
         return false;
     }
-    if (edges_count() > 0 || campaign_guest()->maker == NULL) {
+    if (edges_count() > 0 || !protocol_traits_of(campaign_guest()).has_edge_counters) {
         return true;
     }
     if (!find_program(path, sizeof(path))) {

@@ -2,15 +2,17 @@
 #include "sim/campaign/guided.h"
 
 #include "sim/search/guided/edges.h"
+#include "sim/support/protocol_traits.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 struct search_places guided_places(const struct random_ask *ask)
 {
-    return (struct search_places){.edges = ask->guest->maker == NULL ? 0 : edges_count(),
-                                  .states = RUN_STATES,
-                                  .probes = ask->guest->probe_count};
+    return (struct search_places){
+        .edges = protocol_traits_of(ask->guest).has_edge_counters ? edges_count() : 0,
+        .states = RUN_STATES,
+        .probes = ask->guest->probe_count};
 }
 
 size_t guided_slot_bytes(struct search_places places)

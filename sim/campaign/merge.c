@@ -574,6 +574,8 @@ static bool merge_programs(const struct merge *merge, struct span line)
     while (json_next_member(&in, &key, &value)) {
         if (span_is(key, "programs")) {
             cli_json_text(&value, tested.options, sizeof(tested.options));
+            /* A summary has only the text of the options. */
+            tested.has_programs = strstr(tested.options, " --program") != NULL;
         } else if (span_is(key, "programs_hash")) {
             (void)text_parse_hex(value.text, &tested.hash);
         }

@@ -3,6 +3,7 @@
 #include "sim/campaign/event_words.h"
 #include "sim/programs/layer/decisions.h"
 #include "sim/runner/builtin.h"
+#include "sim/support/protocol_traits.h"
 
 struct event_kind *calibration_kind(struct calibration *calibration, enum event_class class,
                                     const char *words)
@@ -257,7 +258,7 @@ void observer_init(struct observer *observer, const struct random_ask *ask,
                    struct calibration *learned)
 {
     const bool by_decisions = random_tests_locking(ask);
-    const bool of_zookeeper = ask->guest->maker != NULL;
+    const bool of_zookeeper = protocol_traits_of(ask->guest).reports_elections;
 
     *observer = (struct observer){
         .viewer = {.context = observer,

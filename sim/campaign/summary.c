@@ -79,12 +79,6 @@ void campaign_options_again(const char *world, uint32_t only, char *room)
              only == CAMPAIGN_ROW_SEVERAL ? "" : " --only ", campaign_only_name(only));
 }
 
-/* Their commands are long, so a report gives only one. */
-static bool tests_programs(void)
-{
-    return strstr(cli_tested()->options, " --program") != NULL;
-}
-
 /* Empty if there is no such command. */
 static void put_timeline(const struct campaign_report *report, const struct campaign_kind *kind,
                          struct text *command)
@@ -218,7 +212,7 @@ static void junit_kind(const struct campaign_report *report, const struct campai
     campaign_options_again(report->world, kind->only, world);
     fprintf(out, "%llu of %llu world%s\n", (unsigned long long)kind->count,
             (unsigned long long)report->worlds, cli_plural(report->worlds));
-    if (!report->guided && !tests_programs()) {
+    if (!report->guided && !cli_tested()->has_programs) {
         fprintf(out, "again: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), world,
                 (unsigned long long)kind->first_seed, (unsigned long long)kind->first_seed);
     }
@@ -442,7 +436,8 @@ static void print_kinds(const struct campaign_report *report, bool losses)
         campaign_options_again(report->world, kind->only, world);
         printf("%8llu  %s (first: seed %llu)\n", (unsigned long long)kind->count,
                campaign_put_title(kind->name, &kind->story, title), seed);
-        if (!has_story || !tests_programs()) {
+        /* The commands of programs are long, so a report gives only one. */
+        if (!has_story || !cli_tested()->has_programs) {
             printf("          %s %s --seeds %llu..%llu %s\n", cli_again("fuzz"), world, seed, seed,
                    kind->result == RUN_UNDECIDED ? "--print" : "--save findings");
         }
@@ -578,7 +573,7 @@ static void json_group(struct json *json, const struct campaign_report *report,
 
     json_put_map(json, NULL);
     json_failure(json, report, first);
-    if (tests_programs() && run_is_failure(first->result)) {
+    if (cli_tested()->has_programs && run_is_failure(first->result)) {
         json_put_list(json, "others");
         for (uint32_t i = 0; i < count; i++) {
             json_put_map(json, NULL);

@@ -13,6 +13,7 @@
 #include "sim/search/random/random.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
+#include "sim/support/protocol_traits.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -256,7 +257,7 @@ static bool complete_settings(struct explore_settings *settings, const struct sc
     if (options->kinds != 0) {
         return true;
     }
-    if (scenario->traits.has_applications && scenario->guest->maker != NULL) {
+    if (scenario->traits.has_applications && protocol_traits_of(scenario->guest).tests_clients) {
         options->kinds = EXPLORE_OF_CLIENTS;
         return true;
     }

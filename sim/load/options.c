@@ -5,6 +5,7 @@
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/release.h"
+#include "sim/support/protocol_traits.h"
 #include "sim/support/release.h"
 
 enum {
@@ -46,46 +47,67 @@ static const struct cli_option options[OPTIONS] = {
      "the framing of the pipe to a --guest program (default: binary\nif the program offers it)"},
 };
 
-/* guests_take has already applied --guest and --pipe, since they affect how the rest is parsed. */
-static bool take(const struct cli_option *option, const char *value)
+static bool has_programs_host(const struct cli_option *option)
 {
-    const struct cli_programs *host = cli_host.programs;
     char name[32];
 
-    if (option == &options[CHECK]) {
-        return checker_set(value);
-    }
-    if (option > &options[CHECK]) {
-        return option != &options[RELEASE] || cli_release_set(value);
-    }
-    if (host == NULL) {
+    if (cli_host.programs == NULL) {
         snprintf(name, sizeof(name), "--%s", option->name);
         cli_error(name, "this option is available only in the terrarium program");
-        return false;
     }
-    if (option == &options[PROGRAM]) {
-        return host->take(value);
-    }
-    if (option == &options[ACCEPT]) {
-        return host->take_accepted(value);
-    }
-    return option == &options[PROGRAMS] ? host->take_file(value) : host->take_memory(value);
+    return cli_host.programs != NULL;
 }
 
-/* Only ZooKeeper has a maker. */
+static bool take(const struct cli_option *option, const char *value)
+{
+    switch (option - options) {
+    case PROGRAM:
+        return has_programs_host(option) && cli_host.programs->take(value);
+    case PROGRAMS:
+        return has_programs_host(option) && cli_host.programs->take_file(value);
+    case MEMORY:
+        return has_programs_host(option) && cli_host.programs->take_memory(value);
+    case ACCEPT:
+        return has_programs_host(option) && cli_host.programs->take_accepted(value);
+    case CHECK:
+        return checker_set(value);
+    case RELEASE:
+        return cli_release_set(value);
+    default: /* guests_take has applied --guest and --pipe, which affect how the rest is parsed */
+        return true;
+    }
+}
+
 static bool is_for_guest(void)
 {
     uint32_t count;
     const struct guest *const *guests = cli_guests(&count);
 
-    return (cli_program.own || guests_given_count() > 0) && count > 0 && guests[0]->maker == NULL;
+    return (cli_program.own || guests_given_count() > 0) && count > 0 &&
+           !protocol_traits_of(guests[0]).is_default;
 }
 
-const struct cli_shared cli_release_options = {options + RELEASE, 1, NULL, take, NULL, 1};
-const struct cli_shared cli_guest_options = {options + GUEST, 2, guests_take, take,
-                                             is_for_guest,    0};
-const struct cli_shared cli_scenario_options = {options, OPTIONS,      guests_take,
-                                                take,    is_for_guest, GUEST};
+const struct cli_shared cli_release_options = {
+    .options = &options[RELEASE],
+    .option_count = 1,
+    .take = take,
+    .zookeeper_only = 1,
+};
+const struct cli_shared cli_guest_options = {
+    .options = &options[GUEST],
+    .option_count = OPTIONS - GUEST,
+    .begin = guests_take,
+    .take = take,
+    .is_for_guest = is_for_guest,
+};
+const struct cli_shared cli_scenario_options = {
+    .options = options,
+    .option_count = OPTIONS,
+    .begin = guests_take,
+    .take = take,
+    .is_for_guest = is_for_guest,
+    .zookeeper_only = GUEST,
+};
 
 static struct cli_tested tested;
 static bool tested_is_known;
@@ -109,6 +131,7 @@ const struct cli_tested *cli_tested(void)
         put_options(tested.options);
         tested.hash = guests_hash() + command_hash(checker_command(), 0) +
                       (cli_host.programs == NULL ? 0 : cli_host.programs->hash());
+        tested.has_programs = cli_traits().has_commands;
         tested_is_known = true;
     }
     return &tested;

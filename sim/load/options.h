@@ -16,6 +16,7 @@ const char *cli_again(const char *command);
 struct cli_tested {
     char options[CLI_TESTED_BYTES]; /* --guest and --program, quoted for a shell */
     uint64_t hash;                  /* of the files that their commands name */
+    bool has_programs;
 };
 const struct cli_tested *cli_tested(void);
 void cli_tested_set(const struct cli_tested *other);

@@ -3,6 +3,7 @@
 #include "sim/byzantine.h"
 #include "sim/scenario/scenario_in.h"
 #include "sim/scenario/twins.h"
+#include "sim/support/protocol_traits.h"
 
 #include <inttypes.h>
 
@@ -33,7 +34,8 @@ bool scn_has_rounds(const struct guest *guest)
 
 bool scn_has_own_twins(const struct guest *guest)
 {
-    for (uint32_t i = 0; guest->maker != NULL && i < guest->option_count; i++) {
+    for (uint32_t i = 0; protocol_traits_of(guest).has_own_byzantine && i < guest->option_count;
+         i++) {
         if (strcmp(guest->options[i].name, "twin") == 0) {
             return true;
         }

@@ -5,6 +5,7 @@
 #include "sim/load/saved.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/stop.h"
+#include "sim/support/protocol_traits.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -185,7 +186,7 @@ static bool take_seed(void *context, uint64_t task, void *room, const char *deat
 static uint32_t jobs_for(const struct loop *loop)
 {
     const struct guest *guest = run_scenario(loop->run)->guest;
-    bool foreign = guest->maker == NULL && !guests_in_pipe(guest) &&
+    bool foreign = !protocol_traits_of(guest).is_default && !guests_in_pipe(guest) &&
                    (cli_program.own || guests_given_count() > 0);
 
     return loop->each != NULL ? 0 : loop->seeds->jobs > 1 ? loop->seeds->jobs : foreign ? 1 : 0;

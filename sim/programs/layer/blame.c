@@ -7,6 +7,7 @@
 #include "sim/runner/evidence/runner_clues.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/scenario/date.h"
+#include "sim/support/protocol_traits.h"
 #include "sim/world/program.h"
 
 #define INVOLVED_MAX   4u
@@ -85,8 +86,10 @@ static const char *witness_of(const struct run *run, const struct guest_set *who
 {
     const char *party = guest_set_count(who) == 0 ? "" : party_of(run, who);
 
-    return strcmp(party, RUN_BLAME_CLIENTS) == 0 && run->scenario->guest->maker == NULL ? ""
-                                                                                        : party;
+    return strcmp(party, RUN_BLAME_CLIENTS) == 0 &&
+                   !protocol_traits_of(run->scenario->guest).tests_clients
+               ? ""
+               : party;
 }
 
 /* Two holders are nobody's bug if one of them could not run. */

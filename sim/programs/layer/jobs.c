@@ -8,6 +8,7 @@
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/lines/runner_warmup.h"
+#include "sim/support/protocol_traits.h"
 #include "sim/world/program.h"
 
 void run_program_works(struct run *run, uint32_t process)
@@ -59,7 +60,7 @@ void jobs_take_impact(struct run *run, enum sim_impact impact, uint32_t from, ui
         guest_set_add(&jobs_of(run)->asked, to);
     }
     /* ZooKeeper knows better than the network whether its client has got a session. */
-    if (impact == SIM_IMPACT_SENT && (run->scenario->guest->maker == NULL ||
+    if (impact == SIM_IMPACT_SENT && (!protocol_traits_of(run->scenario->guest).has_sessions ||
                                       !run->processes[from].client || run->processes[to].client)) {
         run_program_works(run, from);
     }
@@ -116,7 +117,8 @@ static const char *find_omission(const struct run *run, uint32_t process)
     }
     if (!guest_set_has(&jobs_of(run)->done, process) &&
         (process >= run->server_count || !may_idle(run, process))) {
-        return run->scenario->guest->maker != NULL && run->processes[process].client
+        return protocol_traits_of(run->scenario->guest).has_sessions &&
+                       run->processes[process].client
                    ? "got a session, and printed no line that the file checks"
                    : "sent a message, and printed no line that the file checks";
     }

@@ -7,6 +7,7 @@
 #include "sim/runner/byzantine/runner_twin.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/runner/runner_role.h"
+#include "sim/support/protocol_traits.h"
 #include "sim/world/faults.h"
 
 struct run_faulty {
@@ -129,7 +130,7 @@ void run_claim_flush(struct run *run)
     const struct guest *guest = run->scenario->guest;
     struct sim_finding finding;
 
-    if (guest->maker != NULL || guest->trace == NULL || run->failed) {
+    if (protocol_traits_of(guest).has_own_byzantine || guest->trace == NULL || run->failed) {
         return;
     }
     for (uint32_t p = 0; p < sim_count(run->sim); p++) {

@@ -17,6 +17,7 @@
 #include "sim/runner/lines/runner_workload.h"
 #include "sim/runner/runner_role.h"
 #include "sim/scenario/param_limits.h"
+#include "sim/support/protocol_traits.h"
 #include "sim/world/program.h"
 
 #define INSTANT_MAX 100000u /* this many actions at one instant mean an endless loop */
@@ -327,7 +328,8 @@ void run_act(struct run *run, const struct scn_line *line, const struct scn_acti
     run_reach(run, line);
     run_workload_acts(run, action);
     /* The verbs of other guests may well change nothing. */
-    if (run_disturbs(action) && (action->fault != NULL || run->scenario->guest->maker != NULL) &&
+    if (run_disturbs(action) &&
+        (action->fault != NULL || protocol_traits_of(run->scenario->guest).has_exact_words) &&
         run->booted && !run_later_waits(run)) {
         run_ask_before_fault(run, line);
     }

@@ -10,6 +10,7 @@
 #include "sim/runner/lines/runner_workload.h"
 #include "sim/runner/runner_misuse.h"
 #include "sim/runner/runner_role.h"
+#include "sim/support/protocol_traits.h"
 
 /* ---- evaluating conditions ---- */
 
@@ -213,7 +214,7 @@ static bool is_vacuous(const struct run *run, const struct scn_line *line)
 void run_warn_nodes(struct run *run, const struct scn_line *line)
 {
     if (line->condition.kind == SCN_IF_GUEST && !line->condition.negated &&
-        run->scenario->guest->maker == NULL && run_none_runs(run)) {
+        !protocol_traits_of(run->scenario->guest).has_exact_words && run_none_runs(run)) {
         run_warn(run, line, "nothing-running", "this line held while no server was running");
     }
 }

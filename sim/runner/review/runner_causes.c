@@ -7,6 +7,7 @@
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/faults/runner_log.h"
 #include "sim/runner/review/runner_plain.h"
+#include "sim/support/protocol_traits.h"
 #include "sim/world/file_system.h"
 #include "sim/world/loss.h"
 
@@ -387,7 +388,8 @@ static uint32_t unusual_bit(const struct choice *choice, uint32_t index)
 {
     const struct scn_verb *verb = run_fault_at(choice->run, index)->verb;
 
-    if ((choice->run->scenario->guest->maker != NULL && !choice->run->has_program) ||
+    if ((protocol_traits_of(choice->run->scenario->guest).judges_data_losses &&
+         !choice->run->has_program) ||
         !run_has_destroyed(choice->run, index, choice->since_us)) {
         return 0;
     }

@@ -5,6 +5,7 @@
 #include "sim/runner/faults/runner_log.h"
 #include "sim/runner/review/runner_causes.h"
 #include "sim/runner/runner_hooks.h"
+#include "sim/support/protocol_traits.h"
 
 static bool has_verb(const struct scenario *scenario, const char *name)
 {
@@ -46,8 +47,9 @@ static const char *blame_check(const struct run *run, const struct run_found *fo
     if (strcmp(found->check, RUN_CHECKER) == 0) {
         return "";
     }
-    if (loss != NULL && scenario->guest->maker != NULL && !run->options.generated &&
-        !has_verb(scenario, "forgive") && !has_verb(scenario, "expendable")) {
+    if (loss != NULL && protocol_traits_of(scenario->guest).judges_data_losses &&
+        !run->options.generated && !has_verb(scenario, "forgive") &&
+        !has_verb(scenario, "expendable")) {
         text_format(advice,
                     "line %u destroys data that the servers had promised to keep; `forgive SERVER` "
                     "excuses that for a minority, and `allow-fork` for the whole ensemble",
@@ -55,7 +57,8 @@ static const char *blame_check(const struct run *run, const struct run_found *fo
         return RUN_BLAME_SCENARIO;
     }
     return found->process != SIM_NONE && run->processes[found->process].client &&
-                   scenario->guest->service == NULL && scenario->guest->maker == NULL
+                   scenario->guest->service == NULL &&
+                   !protocol_traits_of(scenario->guest).tests_clients
                ? ""
                : RUN_BLAME_SERVERS;
 }
