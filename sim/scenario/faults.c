@@ -146,6 +146,16 @@ static const struct guest_param verb_disk_error[] = {
      .flags = GUEST_KEYED,
      .help = "only this one of the affected operations fails, counted from now"},
 };
+static const struct guest_param verb_full[] = {
+    {.name = "nth",
+     .kind = GUEST_NUMBER,
+     .flags = GUEST_KEYED,
+     .help = "only this one of the affected operations fails, counted from now"},
+    {.name = "short",
+     .kind = GUEST_FLAG,
+     .flags = GUEST_OPTIONAL,
+     .help = "one write of an unmodified program is short, and none fails"},
+};
 static const struct guest_param verb_narrow[] = {
     {.name = "KIB", .kind = GUEST_NUMBER, .help = "bandwidth in KiB per second"},
 };
@@ -486,11 +496,12 @@ const struct scn_verb scn_verbs[] = {
      .area = SCN_AREA_DISK,
      .scope = SCN_SCOPE_ROLES,
      .can_end = true,
-     PARAMS(verb_disk_error),
+     PARAMS(verb_full),
      .impacts = IMPACT(NO_SPACE),
      .kind = "full",
      .not_live = LIVE_DISK,
-     .help = "make the disk of {1} full[, only for write number {nth}]"},
+     .help = "make the disk of {1} full[, only for write number {nth}][, so that one write is "
+             "short{short}]"},
     {.name = "stuck",
      .fault = SCN_STUCK,
      .area = SCN_AREA_DISK,

@@ -351,7 +351,7 @@ bool scn_parse_pattern(struct scn_parse *parse, struct scn_pattern *pattern)
         !scn_parse_as(parse, SCN_NAME_BOUND, &pattern->who_as) || !event_word(parse, pattern)) {
         return false;
     }
-    switch (sim_is_file_change(pattern->at) ? SIM_AT_REPLACE : pattern->at) {
+    switch (sim_is_program_file_event(pattern->at) ? SIM_AT_REPLACE : pattern->at) {
     case SIM_AT_SEND:
         good = scn_parse_record(parse, pattern) && scn_parse_peer(parse, pattern, "to");
         break;

@@ -228,6 +228,8 @@ const struct scn_event_word scn_event_words[] = {
     {"resizes", SIM_AT_RESIZE, "an unmodified program has created a file, or set its size"},
     {"removes", SIM_AT_REMOVE, "an unmodified program has removed a file"},
     {"stores", SIM_AT_STORE, "an unmodified program has written to a file through a mapping"},
+    {"reads", SIM_AT_READ,
+     "an unmodified program is about to open an existing file, or to read it"},
     {"notes", SIM_AT_TRACE, "a process emits a trace event"},
     {"prints", SIM_AT_TRACE, "an unmodified program prints a line that contains a text"},
     {"starts", SIM_AT_START, "a process starts"},

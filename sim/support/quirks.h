@@ -37,6 +37,7 @@
     X(CLEAN_SPLITS, "0.6", "`sim maelstrom` has no overlapping majorities.")                     \
     X(MIXED_FILE_SYSTEMS, "0.7", "A disk has the weakest rules of ext4, XFS and Btrfs at once.") \
     X(NO_IPV6_SOCKETS, "0.7", "A socket of the family `AF_INET6` cannot be created.")            \
+    X(LATE_DISK_FAULTS, "0.7", "A disk fault that is aimed `before` a write begins after it.")   \
     X(HOST_SETTINGS, "0.7", "Listings, limits, addresses and files in `/etc` depend on the host.")
 
 enum quirk {

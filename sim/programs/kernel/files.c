@@ -79,22 +79,6 @@ static size_t file_same_bytes(struct object *file, uint64_t offset, struct span 
     return same;
 }
 
-/* The bytes of a write that fit on a full disk. A short write ends with a block. */
-static size_t file_fitting_bytes(const struct kernel *kernel, const struct node *node,
-                                 uint64_t offset, size_t len)
-{
-    uint64_t end = volume_space(node);
-
-    if (offset + len <= end) {
-        return len;
-    }
-    end = (end + (kernel->volume->fills_blocks ? BLOCK_BYTES - 1 : 0)) / BLOCK_BYTES * BLOCK_BYTES;
-    if (end <= offset) {
-        return 0;
-    }
-    return end - offset < len ? end - offset : len;
-}
-
 static bool is_zeros(const uint8_t *bytes, size_t len)
 {
     return bytes[0] == 0 && memcmp(bytes, bytes + 1, len - 1) == 0;
@@ -154,15 +138,7 @@ static int64_t file_write(struct thread *thread, struct object *file,
         ((file->flags & O_DIRECT) == 0 || offset + len > volume_space(node))) {
         return (file->flags & O_DIRECT) == 0 ? -EOPNOTSUPP : -EAGAIN;
     }
-    if (volume_is_full(kernel, node)) {
-        const size_t fitting = file_fitting_bytes(kernel, node, offset, len);
-
-        if (fitting > 0 && fitting < len) {
-            volume_note_error(kernel, SIM_IMPACT_NO_SPACE);
-        }
-        len = fitting;
-    }
-    result = volume_check(thread, node, len == 0);
+    result = volume_check_write(thread, node, offset, &len);
     if (result != 0) {
         return result;
     }
@@ -218,7 +194,7 @@ static int64_t file_read(struct thread *thread, struct object *file,
                          const struct transfer *transfer)
 {
     const bool direct = (file->flags & O_DIRECT) != 0;
-    int64_t result = volume_check(thread, file->node, false);
+    int64_t result = volume_check_at(thread, SIM_AT_READ, file->node, false);
     uint64_t offset;
 
     if (result != 0) {
@@ -243,7 +219,7 @@ int64_t files_check_read(struct thread *thread, int descriptor)
 {
     const struct object *file = file_find(thread, descriptor);
 
-    return file == NULL ? 0 : volume_check(thread, file->node, false);
+    return file == NULL ? 0 : volume_check_at(thread, SIM_AT_READ, file->node, false);
 }
 
 int64_t files_take_flags(struct thread *thread, int flags, struct transfer *transfer)
@@ -427,7 +403,7 @@ HANDLER(ftruncate)
     if (file == NULL) {
         return CALL_PASSES;
     }
-    result = volume_check(thread, file->node, false);
+    result = volume_check_at(thread, SIM_AT_RESIZE, file->node, false);
     if (result != 0) {
         return result;
     }
@@ -504,7 +480,8 @@ HANDLER(fallocate)
     if (action != 0 && action != FALLOC_FL_ZERO_RANGE && !punches) {
         return CALL_PASSES;
     }
-    result = volume_check(thread, file->node, !punches && end > volume_space(file->node));
+    result = volume_check_at(thread, SIM_AT_RESIZE, file->node,
+                             !punches && end > volume_space(file->node));
     if (result == 0 && action != 0) {
         result = file_zero(thread, file, (uint64_t)offset, end);
     }

@@ -193,6 +193,7 @@ struct thread {
         bool timed;        /* deadline_ns is set */
         bool follows_wall; /* that deadline is a time of day */
         bool polled, read_clock;
+        bool announced;     /* see volume_announce */
         bool woken, shared; /* by a futex call */
         uint32_t bits;
         uint64_t futex_at, order;

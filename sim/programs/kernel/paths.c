@@ -32,11 +32,15 @@ static int64_t place_check_new(struct thread *thread, const struct place *place)
     return volume_check(thread, place->folder, true);
 }
 
-/* Execute the call, if the disk allows a change of the node. */
-static int64_t execute_on(struct thread *thread, struct node *node)
+/* Execute the call, if the disk allows a change of the node. Its event has this name. */
+static int64_t execute_on(struct thread *thread, struct node *node, enum sim_at at,
+                          const char *name)
 {
-    int64_t result = volume_check(thread, node, false);
+    int64_t result = span_has_suffix(span_text(node->name), "/") || !node->on_disk
+                         ? 0
+                         : volume_announce(thread, at, name);
 
+    result = result != 0 ? result : volume_check(thread, node, false);
     if (result != 0) {
         return result;
     }
@@ -67,14 +71,21 @@ static int64_t open_device(struct thread *thread, const struct place *place, int
 
 static int64_t open_check(struct thread *thread, const struct place *place, int flags)
 {
+    if (place->node == NULL && (flags & O_CREAT) == 0) {
+        return 0;
+    }
     if (place->node == NULL) {
-        return (flags & O_CREAT) != 0 ? place_check_new(thread, place) : 0;
+        const int64_t result =
+            place->on_disk ? volume_announce(thread, SIM_AT_RESIZE, place->name) : 0;
+
+        return result != 0 ? result : place_check_new(thread, place);
     }
     if ((flags & O_TMPFILE) == O_TMPFILE && (flags & O_ACCMODE) != O_RDONLY && place->on_disk) {
         return unsupported_probe(thread, EOPNOTSUPP, "O_TMPFILE on the simulated disk",
                                  "many file systems lack it");
     }
-    return (flags & O_TRUNC) != 0 ? volume_check(thread, place->node, false) : 0;
+    return (flags & O_TRUNC) != 0 ? volume_check_at(thread, SIM_AT_RESIZE, place->node, false)
+                                  : volume_check_open(thread, place->node);
 }
 
 static int64_t open_in_tmpfs(struct thread *thread, const struct place *place, int flags)
@@ -199,7 +210,7 @@ HANDLER(truncate)
     if (place.node == NULL) {
         return place_execute(thread, &place, &thread->call);
     }
-    result = execute_on(thread, place.node);
+    result = execute_on(thread, place.node, SIM_AT_RESIZE, place.name);
     if (result == 0) {
         volume_resize(thread->kernel, place.node, length);
     }
@@ -339,7 +350,7 @@ static int64_t remove_path(struct thread *thread, struct path path, int flags)
     if (flags == AT_REMOVEDIR && is_mount_point(&place)) {
         return -EBUSY;
     }
-    result = execute_on(thread, place.node);
+    result = execute_on(thread, place.node, SIM_AT_REMOVE, place.name);
     if (result == 0) {
         volume_remove(thread->kernel, &place);
     }
@@ -396,7 +407,7 @@ static int64_t rename_path(struct thread *thread, struct path old, struct path n
     if (result != 0) {
         return result;
     }
-    result = execute_on(thread, from.node);
+    result = execute_on(thread, from.node, SIM_AT_REPLACE, to.name);
     if (result == 0 && (flags & RENAME_EXCHANGE) == 0) {
         volume_rename(thread->kernel, &from, &to);
     }

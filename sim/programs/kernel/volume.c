@@ -13,8 +13,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#define STALL_RETRY_NS 2000000u
-#define PADDING_MIN    512u /* fewer zeros at the end of a write count as data */
+#define PADDING_MIN 512u /* fewer zeros at the end of a write count as data */
 
 /* An fsync that the disk has not answered. */
 struct sync {
@@ -239,48 +238,6 @@ void volume_note_read(const struct kernel *kernel, const struct node *node)
     if (node->on_disk) {
         guest_file_is_read(kernel->run, kernel->number, node->status.number);
     }
-}
-
-void volume_note_error(const struct kernel *kernel, enum sim_impact impact)
-{
-    sim_report_impact(kernel->run->sim, impact, kernel->number, kernel->number);
-    guest_disk_has_failed(kernel->run, kernel->number);
-}
-
-int64_t volume_check(struct thread *thread, const struct node *node, bool needs_space)
-{
-    struct kernel *kernel = thread->kernel;
-
-    if (!node->on_disk) {
-        return 0;
-    }
-    switch (sim_disk_state(kernel->run->sim, kernel->number, node->dir)) {
-    case SIM_DISK_WORKS:
-        break;
-    case SIM_DISK_FULL:
-        if (!needs_space) {
-            return 0;
-        }
-        volume_note_error(kernel, SIM_IMPACT_NO_SPACE);
-        return -ENOSPC;
-    case SIM_DISK_FAILS:
-        volume_note_error(kernel, SIM_IMPACT_IO_FAILED);
-        return -EIO;
-    case SIM_DISK_STALLS:
-        sim_report_impact(kernel->run->sim, SIM_IMPACT_STALLED, kernel->number, kernel->number);
-        thread->state = THREAD_DISK;
-        thread->deadline_ns = kernel->now_ns + STALL_RETRY_NS;
-        return CALL_WAITS;
-    }
-    return 0;
-}
-
-bool volume_is_full(const struct kernel *kernel, const struct node *node)
-{
-    struct sim_disk disk;
-
-    sim_get_disk(kernel->run->sim, kernel->number, &disk);
-    return node->on_disk && disk.full;
 }
 
 uint64_t volume_space(const struct node *node)

@@ -5,7 +5,9 @@
 #ifndef SIM_PROGRAMS_KERNEL_VOLUME_H
 #define SIM_PROGRAMS_KERNEL_VOLUME_H
 
+#include "base/strings.h"
 #include "sim/programs/kernel/kernel_in.h"
+#include "sim/world/file_events.h"
 #include "sim/world/impact.h"
 
 #include <sys/stat.h>
@@ -96,12 +98,8 @@ struct node *volume_get(struct kernel *kernel, const struct stat *status);
 /* The absolute path of a node that has a name on the disk, with its final zero. */
 struct span volume_path(const struct kernel *kernel, const struct node *node,
                         char path[PATH_BYTES]);
-/* 0 if the disk accepts a request about the node now. Otherwise the result for the handler. */
-int64_t volume_check(struct thread *thread, const struct node *node, bool needs_space);
-/* The program learns the content of the node, or learns of a fault of the disk. */
+/* The program learns the content of the node. */
 void volume_note_read(const struct kernel *kernel, const struct node *node);
-void volume_note_error(const struct kernel *kernel, enum sim_impact impact);
-bool volume_is_full(const struct kernel *kernel, const struct node *node);
 /* The leading bytes of the file that have their space on the disk. */
 uint64_t volume_space(const struct node *node);
 int64_t volume_now_ns(const struct kernel *kernel);
@@ -127,6 +125,21 @@ void volume_set_status(struct kernel *kernel, struct node *node);
 void volume_sync(struct thread *thread, struct node *node, bool data_only);
 /* Wait for those, if there are any. The call then returns `result` or an error. */
 int64_t volume_await(struct thread *thread, int64_t result);
+
+/* ---- volume_faults.c; these return 0 if the call can go on, or the result for its handler ---- */
+/* Let a trigger act first. `name` is as in a node, and a folder has no events. */
+int64_t volume_announce(struct thread *thread, enum sim_at at, const char *name);
+/* Does the disk accept a request about the node now? */
+int64_t volume_check(struct thread *thread, const struct node *node, bool needs_space);
+/* These do both. The last one may shorten the write. */
+int64_t volume_check_at(struct thread *thread, enum sim_at at, const struct node *node,
+                        bool needs_space);
+int64_t volume_check_open(struct thread *thread, const struct node *node);
+int64_t volume_check_write(struct thread *thread, const struct node *node, uint64_t offset,
+                           size_t *len);
+bool volume_is_full(const struct kernel *kernel, const struct node *node);
+/* The program learns of a fault of the disk. */
+void volume_note_error(const struct kernel *kernel, enum sim_impact impact);
 
 /* ---- mappings.c; these ignore a node that is not watched ---- */
 /* Pass on what the program has written to this part of the file through mappings. */

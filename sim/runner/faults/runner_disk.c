@@ -65,17 +65,20 @@ static void disk_set_stall(struct sim_disk *disk, const struct sim_disk *base,
 static bool disk_set_glitch(struct run *run, uint32_t process, enum scn_fault fault,
                             const struct scn_arg *args, bool on)
 {
-    if ((fault != SCN_EIO && fault != SCN_FULL && fault != SCN_FAIL_FSYNC) || !args[0].given) {
+    const bool is_short = fault == SCN_FULL && args[1].given;
+    enum sim_disk_glitch kind = is_short ? SIM_GLITCH_SHORT : SIM_GLITCH_FULL;
+
+    if ((fault != SCN_EIO && fault != SCN_FULL && fault != SCN_FAIL_FSYNC) ||
+        !(args[0].given || is_short)) {
         return false;
     }
-    if (sim_is_program(run->sim, process)) {
-        guest_refuse(run->face, process, "nth=", "the disk of a program fails only for a time");
-        return true;
+    if (is_short && !sim_is_program(run->sim, process)) {
+        return true; /* the step contract has no short writes, so the line stays without effect */
     }
-    sim_set_glitch(run->sim, process,
-                   fault == SCN_EIO ? SIM_GLITCH_EIO
-                                    : (fault == SCN_FULL ? SIM_GLITCH_FULL : SIM_GLITCH_SYNC),
-                   on ? (uint64_t)args[0].number : 0);
+    if (fault != SCN_FULL) {
+        kind = fault == SCN_EIO ? SIM_GLITCH_EIO : SIM_GLITCH_SYNC;
+    }
+    sim_set_glitch(run->sim, process, kind, !on ? 0 : args[0].given ? (uint64_t)args[0].number : 1);
     return true;
 }
 

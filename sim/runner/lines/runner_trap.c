@@ -5,11 +5,14 @@
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/faults/runner_link.h"
+#include "sim/runner/file_calls.h"
 #include "sim/runner/lines/runner_act.h"
 #include "sim/runner/lines/runner_chain.h"
 #include "sim/runner/runner_match.h"
 #include "sim/runner/runner_role.h"
+#include "sim/support/quirks.h"
 #include "sim/world/file_events.h"
+#include "sim/world/program.h"
 
 #define LATER_MAX 64u
 
@@ -20,7 +23,9 @@ struct run_trap {
     uint32_t chain; /* the chain that waits for it, or SCN_NONE */
     uint32_t left;  /* matching events still to skip */
     bool armed;
-    bool fired; /* at least once */
+    bool fired;   /* at least once */
+    bool at_call; /* in a program, it fires before the call: see file_calls.h */
+    bool has_hit; /* that call */
 };
 
 /* An action to do right after the effect that fired it. */
@@ -32,6 +37,7 @@ struct run_later {
 struct run_traps {
     struct run_trap *at; /* at most one for each line */
     uint32_t count, expired;
+    struct run_trap *last_at_call; /* the one that the last announced call has fired; or NULL */
     struct run_later later[LATER_MAX];
     uint32_t later_count;
     bool later_scheduled;
@@ -107,7 +113,7 @@ static bool takes_verdict(enum sim_at at)
 {
     return at == SIM_AT_SEND || at == SIM_AT_RECEIVE || at == SIM_AT_APPEND || at == SIM_AT_SYNC ||
            at == SIM_AT_SYNCED || at == SIM_AT_REPLACE || at == SIM_AT_TRACE ||
-           sim_is_file_change(at);
+           sim_is_program_file_event(at);
 }
 
 static enum sim_verdict fire_action(struct run *run, const struct scn_pattern *pattern,
@@ -141,7 +147,7 @@ static enum sim_verdict fire_action(struct run *run, const struct scn_pattern *p
             }
         }
     }
-    if (pattern->before && takes_verdict(event->at)) {
+    if ((pattern->before || event->at == SIM_AT_READ) && takes_verdict(event->at)) {
         run_act(run, line, action, where);
     } else {
         later_push(run, line, where);
@@ -193,6 +199,34 @@ void run_traps_make(struct run *run)
     run->traps->at = run_get(run, (run->scenario->line_count + 1) * sizeof(*run->traps->at));
 }
 
+static bool is_disk_fault(const struct scn_line *line)
+{
+    return line->kind == SCN_ACTION && line->action->fault != NULL &&
+           line->action->fault->area == SCN_AREA_DISK;
+}
+
+/* A sync waits for the disk, so a fault reaches it in time. */
+static bool fires_at_call(const struct scenario *scenario, uint32_t line_index)
+{
+    const struct scn_pattern *pattern = scenario->lines[line_index].pattern;
+    const enum sim_at at = pattern->at;
+
+    if (!scenario->traits.has_programs || !pattern->before || pattern->test_count > 0 ||
+        (at != SIM_AT_APPEND && at != SIM_AT_REPLACE && at != SIM_AT_RESIZE &&
+         at != SIM_AT_REMOVE) ||
+        quirks_have(quirks_of_release(scenario_rules(scenario)), QUIRK_LATE_DISK_FAULTS)) {
+        return at == SIM_AT_READ;
+    }
+    for (uint32_t i = line_index + 1; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+
+        if (is_disk_fault(line) || (line->kind != SCN_ACTION && line->kind != SCN_BLANK)) {
+            return is_disk_fault(line);
+        }
+    }
+    return false;
+}
+
 void run_trap_arm(struct run *run, uint32_t line_index, uint32_t chain)
 {
     const struct scn_line *line = &run->scenario->lines[line_index];
@@ -210,6 +244,7 @@ void run_trap_arm(struct run *run, uint32_t line_index, uint32_t chain)
         .chain = chain,
         .left = line->pattern->nth,
         .armed = true,
+        .at_call = fires_at_call(run->scenario, line_index),
     };
 }
 
@@ -265,7 +300,29 @@ bool guest_awaits_store(const struct guest_run *run, struct span file)
     return false;
 }
 
-enum sim_verdict run_traps_ask(struct run *run, const struct sim_event *event)
+bool guest_awaits_call(const struct guest_run *run, enum sim_at at, struct span file)
+{
+    const struct run_traps *traps = run_of(run)->traps;
+
+    for (uint32_t i = 0; i < traps->count; i++) {
+        const struct run_trap *trap = &traps->at[i];
+
+        if (trap->armed && trap->at_call && trap->line->pattern->at == at &&
+            run_file_fits(trap->line->pattern->file, file)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void guest_call_is_hit(struct guest_run *run)
+{
+    if (run_of(run)->traps->last_at_call != NULL) {
+        run_of(run)->traps->last_at_call->has_hit = true;
+    }
+}
+
+static enum sim_verdict ask(struct run *run, const struct sim_event *event, bool at_call)
 {
     enum sim_verdict verdict = SIM_GO;
     uint32_t count = run->traps->count;
@@ -274,19 +331,49 @@ enum sim_verdict run_traps_ask(struct run *run, const struct sim_event *event)
         struct run_trap *trap = &run->traps->at[i];
 
         if (!trap->armed || trap->line->pattern->at != event->at ||
+            at_call != (trap->at_call && sim_is_program(run->sim, event->process)) ||
             !run_fits(run, trap->line->pattern, event)) {
             continue;
         }
         trap->left--;
         run->activity++;
         if (trap->left == 0) {
+            run->traps->last_at_call = at_call ? trap : run->traps->last_at_call;
             verdict = sim_stronger(verdict, fire(run, trap, event));
         }
     }
     return verdict;
 }
 
+enum sim_verdict run_traps_ask(struct run *run, const struct sim_event *event)
+{
+    return ask(run, event, false);
+}
+
+enum sim_verdict run_traps_ask_call(struct run *run, const struct sim_event *trace)
+{
+    const struct effect effect = {.name = trace->effect->bytes};
+    struct sim_event event = *trace;
+
+    event.at = (enum sim_at)trace->effect->a;
+    event.effect = &effect;
+    run->traps->last_at_call = NULL;
+    return ask(run, &event, true);
+}
+
 /* ---- the end of a run ---- */
+
+bool run_has_hit(const struct run *run, uint32_t line_index)
+{
+    const struct scn_line *line = &run->scenario->lines[line_index];
+    bool in_time =
+        !is_disk_fault(line + 1) || (line->pattern->before && line->pattern->at == SIM_AT_SYNC);
+
+    for (uint32_t i = 0; i < run->traps->count; i++) {
+        in_time = in_time || (run->traps->at[i].line == line && run->traps->at[i].has_hit);
+    }
+    return in_time && run_has_met(run, line_index + 1);
+}
 
 bool run_has_fired(const struct run *run, uint32_t line_index)
 {

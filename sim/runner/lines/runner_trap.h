@@ -18,6 +18,8 @@ uint32_t run_traps_expired(const struct run *run);
 void run_traps_stop_above(struct run *run, uint32_t line_index);
 /* Fire those that match the event. */
 enum sim_verdict run_traps_ask(struct run *run, const struct sim_event *event);
+/* The same for SIM_TRACE_FILE_CALL. */
+enum sim_verdict run_traps_ask_call(struct run *run, const struct sim_event *trace);
 /* Do the actions that waited for the end of an effect; `scheduled`: no process is inside a step. */
 void run_later_do(struct run *run, bool scheduled);
 bool run_later_waits(const struct run *run);

@@ -17,6 +17,7 @@
 #include "sim/runner/runner_hooks.h"
 #include "sim/runner/runner_misuse.h"
 #include "sim/runner/runner_record.h"
+#include "sim/world/file_events.h"
 #include "sim/world/program.h"
 
 /* ---- the runner's own record of each process ---- */
@@ -119,6 +120,12 @@ static void process_event(struct run *run, const struct sim_event *event)
 
 /* ---- the tap ---- */
 
+static bool is_file_call(const struct run *run, const struct sim_event *event)
+{
+    return event->at == SIM_AT_TRACE && event->effect != NULL &&
+           event->effect->id == SIM_TRACE_FILE_CALL && sim_is_program(run->sim, event->process);
+}
+
 static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_event *event)
 {
     struct run *run = context;
@@ -134,6 +141,9 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
     }
     if (event->effect != NULL) {
         run_later_do(run, false);
+    }
+    if (run->has_program && is_file_call(run, event)) {
+        return run_traps_ask_call(run, event);
     }
     if (run->has_program && run->hooks->intercept(run, event)) {
         return SIM_GO;
@@ -204,5 +214,6 @@ void run_tap_add(struct run *run)
     if (run->options.record || run->has_program) {
         mask |= 1u << SIM_AT_SEND;
     }
+    mask &= ~(1u << SIM_AT_READ); /* no action can run in the middle of a step */
     sim_add_tap(run->sim, mask, tap, run);
 }

@@ -46,6 +46,7 @@ static const struct {
     {SIM_AT_RESIZE, " creates or resizes "},
     {SIM_AT_REMOVE, " removes "},
     {SIM_AT_STORE, " writes to the mapping of "},
+    {SIM_AT_READ, " opens or reads "},
 };
 
 static void put(struct bytes *out, const char *words)

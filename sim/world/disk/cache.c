@@ -637,6 +637,15 @@ void sim_file_write_mapped(struct sim *sim, uint32_t process, uint64_t number, u
     }
 }
 
+void sim_tell_read(struct sim *sim, uint32_t process, struct span name)
+{
+    const struct effect shown = {.kind = FX_READ, .name = name};
+
+    (void)sim_tell(sim,
+                   &(struct sim_event){
+                       .at = SIM_AT_READ, .process = process, .peer = SIM_NONE, .effect = &shown});
+}
+
 void sim_cache_tell_stores(struct sim *sim, struct sim_process *p)
 {
     sim->current = p; /* a crash waits until the loop is over */

@@ -469,6 +469,17 @@ void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind
     sim->processes[process]->disk.glitch_nth = nth;
 }
 
+bool sim_take_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind)
+{
+    struct sim_store *disk = &sim->processes[process]->disk;
+
+    if (disk->glitch_nth == 0 || disk->glitch != kind || --disk->glitch_nth > 0) {
+        return false;
+    }
+    disk->glitch_us = sim->now_us;
+    return true;
+}
+
 bool sim_has_glitch(const struct sim *sim, uint32_t process)
 {
     return sim->processes[process]->disk.glitch_nth > 0;
@@ -483,7 +494,7 @@ uint64_t sim_glitch_us(const struct sim *sim, uint32_t process)
 static bool disk_glitches(struct sim *sim, struct sim_store *disk, const struct effect *effect)
 {
     bool counts = disk->glitch == SIM_GLITCH_EIO || effect->kind == FX_REPLACE ||
-                  effect->kind == (disk->glitch == SIM_GLITCH_FULL ? FX_APPEND : FX_SYNC);
+                  effect->kind == (disk->glitch == SIM_GLITCH_SYNC ? FX_SYNC : FX_APPEND);
 
     if (!counts || --disk->glitch_nth > 0) {
         return false;
@@ -516,7 +527,9 @@ void sim_store_effect(struct sim *sim, struct sim_process *p, const struct effec
     }
     file = sim_file_find(&p->disk, (enum file_dir)effect->dir, effect->name);
     set = p->disk.set;
-    glitches = p->disk.glitch_nth > 0 && disk_glitches(sim, &p->disk, effect);
+    /* The kernel of a program has counted its other calls. */
+    glitches = p->disk.glitch_nth > 0 && (p->program == NULL || effect->kind == FX_SYNC) &&
+               disk_glitches(sim, &p->disk, effect);
     if (p->program != NULL) {
         sim_cache_effect(sim, p, effect);
     } else if (effect->kind == FX_APPEND) {
