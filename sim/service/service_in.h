@@ -174,6 +174,7 @@ struct service_workload {
     uint64_t seed;        /* 0: that of the run */
     int64_t written;      /* the number of unique values so far */
     int64_t known[SERVICE_WORKLOAD_KEYS_MAX]; /* the last value that a client saw or wrote */
+    bool failing[SERVICE_WORKLOAD_KEYS_MAX];  /* no put has succeeded since a failure */
 };
 
 struct service_verify {
@@ -181,6 +182,7 @@ struct service_verify {
     bool awaited;                      /* a line has tested `verified` */
     char (*keys)[SERVICE_KEY_MAX + 1]; /* those that were used or queued before it began */
     uint32_t key_count;
+    uint32_t retried[SERVICE_WORKLOAD_KEYS_MAX], retried_count; /* keys of the workload */
     uint64_t advanced_us; /* when it began, or a client has last got further */
 };
 
@@ -360,8 +362,9 @@ void service_workload_rush(struct guest_run *run, uint32_t writes);
 void service_workload_wake(struct guest_run *run); /* each idle client may begin an operation */
 /* The warm-up lasts until the first probes and the writes of load= are done. */
 void service_update_warmup(struct guest_run *run);
-/* With `spread`, each client begins at another server. */
-void service_verify_begin(struct guest_run *run, bool spread);
+/* With `spread`, each client begins at another server. With `retry`, it also writes the keys that
+ * are failing. */
+void service_verify_begin(struct guest_run *run, bool spread, bool retry);
 /* Let the client begin or continue its final operations, if they are due. */
 void service_verify_continue(struct guest_run *run, struct service_client *client);
 /* The same as a sim_call, whose context is the run. */

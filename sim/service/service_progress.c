@@ -162,6 +162,7 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
     put_faults(run, &failed, &why);
     text_str(&why, " since ");
     scenario_print_time(&why, (int64_t)(streak->calm_from_us / 1000 * 1000));
+    text_str(&why, guest_has_mixed_versions(run) ? "; the versions are mixed" : "");
     text_str(&why, "; its last operation was ");
     service_put_request(run, &why, task);
     text_format(&why, " (%.*s)", (int)problem.len, (const char *)problem.at);
@@ -171,14 +172,14 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
 
 /* Only the time in which the client has really waited counts, so that a few unlucky operations in
  * a long and quiet run are no violation. Quick failures are left to the final reads and writes,
- * except in an outage, which is over by then. */
+ * except in an outage or with mixed versions, which are over by then. */
 static bool has_waited_too_long(const struct guest_run *run, const struct service_streak *streak,
-                                bool in_outage)
+                                bool is_passing)
 {
     const struct service_run *service = service_run(run);
 
     return streak->waited_us >= service->recovery_us ||
-           (in_outage && streak->count >= FAILURES_PER_SERVER * service->server_count &&
+           (is_passing && streak->count >= FAILURES_PER_SERVER * service->server_count &&
             sim_now(run->sim) - streak->first_us >= service->recovery_us);
 }
 
@@ -209,7 +210,9 @@ void service_checks_waited(struct guest_run *run, struct service_client *client,
     waited_us += task->origin == FROM_VERIFY ? service->timeout_us / CLIENT_PAUSE_DIVISOR : 0;
     streak->waited_us += waited_us < calm_us ? waited_us : calm_us;
     streak->first_us = streak->count++ == 0 ? sim_now(run->sim) : streak->first_us;
-    if (has_waited_too_long(run, streak, guest_set_count(&failed) > 0) &&
+    if (has_waited_too_long(run, streak,
+                            guest_set_count(&failed) > 0 ||
+                                (guest_has_watchdog(run) && guest_has_mixed_versions(run))) &&
         calm_us >= service->recovery_us && !service_report_stuck(run, client)) {
         report_unresponsive(run, task, streak, problem);
     }

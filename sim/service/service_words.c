@@ -155,18 +155,21 @@ static enum err run_verify(struct guest_run *run, const struct guest_call *call)
         return ERR_OK;
     }
     guest_say(run, GUEST_SAY_CLIENT, SIM_NONE, span_text("the clients begin their final reads"));
-    service_verify_begin(run, call->values[0].given);
+    service_verify_begin(run, call->values[0].given, call->values[1].given);
     return ERR_OK;
 }
 
 static const struct guest_param verify_params[] = {
     {"spread", GUEST_FLAG, GUEST_OPTIONAL, NULL, NULL, "each client begins at another server"},
+    {"retry", GUEST_FLAG, GUEST_OPTIONAL, NULL, NULL,
+     "each key whose last write has failed must accept one"},
 };
 static const struct guest_verb verify = {
     .name = "verify",
     PARAMS(verify_params),
     .subject = GUEST_ON_NONE,
-    .help = "end the workload; every client reads everything, writes once and reads again",
+    .help = "end the workload; every client reads everything, writes once and reads again[, and "
+            "then writes each key whose last write has failed{retry}]",
     .run = run_verify};
 
 static bool needs_workload(struct guest_run *run)

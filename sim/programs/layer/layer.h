@@ -73,6 +73,8 @@ typedef const struct program_setup *operator_fill(struct guest_run *run, uint32_
 void guest_set_operator(struct guest_run *run, operator_fill *fill);
 /* The command of a server that has been upgraded; otherwise NULL. */
 const struct program_command *guest_next_command(const struct guest_run *run, uint32_t process);
+/* Do some servers have their next version, and others not? False without the layer. */
+bool guest_has_mixed_versions(const struct guest_run *run);
 /* Has the server begun to join with an empty disk, at any time? */
 bool guest_was_replaced(const struct guest_run *run, uint32_t process);
 

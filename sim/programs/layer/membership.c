@@ -29,7 +29,7 @@ struct member {
     bool in_doubt;       /* the request of a failed command may be under way */
     bool began_in_doubt; /* that was so when the last command was submitted */
     bool replaced;       /* it has had an empty disk since its first start */
-    uint64_t failed_us, joined_us;
+    uint64_t submitted_us, failed_us, joined_us;
     uint64_t due_us; /* of the next call of `advance` */
 };
 
@@ -93,6 +93,7 @@ static void submit(struct run *run, struct action *action, enum part_kind kind)
     struct member *member = member_of(run, action->target);
 
     member->busy = true;
+    member->submitted_us = sim_now(run->sim);
     member->began_in_doubt = member->in_doubt;
     operator_submit(run, action,
                     actions_of_server(guest_programs(run->face), kind,
@@ -118,10 +119,14 @@ static void replace(struct run *run, uint32_t process)
     sim_start(run->sim, process);
 }
 
+/* A finding needs an attempt that began after the recovery time. */
 static bool is_overdue(const struct run *run, const struct member *member)
 {
+    const uint64_t attempt_us =
+        guest_has_watchdog(run->face) ? sim_now(run->sim) - member->submitted_us : 0;
+
     return member->failed_us > member->join->op->begin_us &&
-           run_faultless_us(run) > exits_of(run)->recovery_us;
+           run_faultless_us(run) > exits_of(run)->recovery_us + attempt_us;
 }
 
 static void give_up(struct run *run, struct member *member)
@@ -134,7 +139,12 @@ static void give_up(struct run *run, struct member *member)
     text_format(&why, "%s has not joined within the recovery time, because its .%s still fails: %s",
                 run_process_name(run, join->target), member->standing == JOINING ? "join" : "leave",
                 join->result);
-    run_warn(run, join->line, "not-joined", room);
+    if (guest_has_watchdog(run->face)) {
+        guest_fail_by(run->face, OUTPUT_HANG_CHECK, join->target, "a server cannot join",
+                      span_text(room));
+    } else {
+        run_warn(run, join->line, "not-joined", room);
+    }
     member->join = NULL;
     action_end(run, join, GUEST_OP_FAILED);
 }

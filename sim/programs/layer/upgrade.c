@@ -21,6 +21,19 @@ const struct program_command *guest_next_command(const struct guest_run *run, ui
                                    span_text(sim_name(run->sim, process)));
 }
 
+bool guest_has_mixed_versions(const struct guest_run *run)
+{
+    const struct run *whole = run_of(run);
+    const struct version *versions = whole->has_program ? actions_of(whole)->versions : NULL;
+
+    for (uint32_t p = 1; versions != NULL && p < whole->server_count; p++) {
+        if (versions[p].is_next != versions[0].is_next) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The others may have completed their upgrade without it, and may refuse an old version then. */
 void upgrade_follow_group(struct run *run, uint32_t process)
 {
