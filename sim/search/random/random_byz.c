@@ -1,6 +1,7 @@
 /* random_byz.c - the tactics of the Byzantine nodes of a random world, one kind of fault each. */
 #include "sim/search/random/random_byz.h"
 #include "base/array.h"
+#include "sim/scenario/scenario.h"
 
 #define TYPES_MAX 8u /* of messages that one tactic has separate lines for */
 
@@ -14,6 +15,19 @@ static void put_line(const struct tactic *tactic, const struct guest_record *rec
 {
     tactic_put(tactic, record, words);
     tactic_put_end(tactic, receivers);
+}
+
+/* Three tactics of four lose their limit to some rounds or to a period. */
+static struct tactic widen(const struct tactic *tactic)
+{
+    struct tactic wide = *tactic;
+
+    if (!one_in(tactic, 4) && !tactic->world->locks) {
+        wide.counter = NULL;
+        wide.from_ms = 0;
+        wide.until_ms = tactic->attack->lasts ? 0 : tactic->world->calm_ms;
+    }
+    return wide;
 }
 
 /* ---- altering fields ---- */
@@ -126,26 +140,59 @@ static void put_support(const struct tactic *tactic, const struct guest_record *
     put_line(tactic, NULL, "echo", receivers);
 }
 
+/* Every honest server gets both values, and the victims get the other one first. A server that
+ * accepts the second one too lets both reach a quorum, above all if the Byzantine nodes vote for
+ * both. They may propose in few rounds, so this tactic is seldom limited. */
+static void put_both_values(const struct tactic *tactic, const struct target *target)
+{
+    const struct tactic wide = widen(tactic);
+    const enum reach reach =
+        target->part.name == NULL || one_in(tactic, 4) ? REACH_PART : REACH_ALL;
+    const uint64_t others = random_some_of(
+        tactic->world, attack_honest(tactic->attack) & ~tactic->victims, SCN_ROLES_MAX);
+    const struct {
+        const char *verb, *change;
+        uint64_t receivers;
+    } lines[] = {{"set", " +1", tactic->victims},
+                 {"also set", " -1", tactic->victims},
+                 {"also set", " +1", others}};
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(lines); i++) {
+        if (lines[i].receivers != 0) {
+            put_edit(&wide, target, reach, lines[i].verb);
+            draws_put(tactic->world->out, lines[i].change);
+            tactic_put_end(&wide, lines[i].receivers);
+        }
+    }
+    if (!tactic->world->guest->streams_only && one_in(tactic, 2)) {
+        put_line(&wide, NULL, "echo", 0);
+    }
+}
+
 /* The victims get another value than the other servers: in all types of messages, or in one. */
 static void put_equivocation(const struct tactic *tactic)
 {
     bool everywhere = one_in(tactic, 2);
-    bool twice = one_in(tactic, 6); /* the victims get both values */
+    bool twice = one_in(tactic, 2) && !tactic->world->locks;
     /* After a decision, it is enough that the others get one new value. */
     uint64_t victims = tactic->world->locks && !one_in(tactic, 4) ? 0 : tactic->victims;
-    const struct guest_record *proposal = one_in(tactic, 2) ? tactic_first_phase(tactic) : NULL;
+    const struct guest_record *proposal =
+        one_in(tactic, 2) || twice ? tactic_first_phase(tactic) : NULL;
     struct target target;
 
     if (!tactic_choose_target(tactic, proposal, WANT_VALUE, &target) &&
         !tactic_choose_target(tactic, NULL, WANT_CONTENT, &target)) {
         return;
     }
+    if (twice) {
+        put_both_values(tactic, &target);
+        return;
+    }
     everywhere = everywhere && target.part.name != NULL;
     if (one_in(tactic, 4)) {
-        put_edit(tactic, &target, everywhere ? REACH_ALL : REACH_PART,
-                 twice ? "also copy" : "copy");
+        put_edit(tactic, &target, everywhere ? REACH_ALL : REACH_PART, "copy");
     } else {
-        put_edit(tactic, &target, everywhere ? REACH_ALL : REACH_PART, twice ? "also set" : "set");
+        put_edit(tactic, &target, everywhere ? REACH_ALL : REACH_PART, "set");
         put_small_change(tactic, &target);
     }
     tactic_put_end(tactic, victims);
@@ -254,14 +301,9 @@ static void put_certificates(const struct tactic *tactic)
 {
     const struct guest *guest = tactic->world->guest;
     uint64_t first = draws_below(&tactic->world->draws, guest->record_count);
-    struct tactic wide = *tactic;
+    const struct tactic wide = widen(tactic);
     uint32_t count = 0;
 
-    if (!one_in(tactic, 4) && !tactic->world->locks) {
-        wide.counter = NULL;
-        wide.from_ms = 0;
-        wide.until_ms = tactic->attack->lasts ? 0 : tactic->world->calm_ms;
-    }
     for (uint32_t i = 0; i < guest->record_count && count < TYPES_MAX; i++) {
         const struct guest_record *record = &guest->records[(first + i) % guest->record_count];
 
