@@ -74,6 +74,7 @@ static void join_kind(struct calibration *sum, const struct event_kind *more)
     if (kind == NULL) {
         return;
     }
+    kind->traits |= more->traits;
     kind->of_service = kind->of_service || more->of_service;
     kind->servers = kind->servers == 0 ? more->servers : kind->servers;
     for (uint32_t i = 0; i < PHASES * ACTORS; i++) {
@@ -99,6 +100,7 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
     result->cpu_us += slot->outcome.cpu_us;
     if (slot->learned.servers != 0) {
         result->learned.servers = slot->learned.servers;
+        result->learned.traffic_kib_s = slot->learned.traffic_kib_s;
     }
     /* A run that has seen a failover has done its main job. */
     if (slot->learned.cut_short_ms != 0 && slot->learned.failover_ms == 0) {

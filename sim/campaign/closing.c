@@ -52,6 +52,11 @@ void closing_print(const struct closing *closing)
     const uint64_t operations = evidence_all(closing->evidence, EVIDENCE_OPERATIONS);
 
     print_result(closing);
+    /* A new connection may have a long handshake, so a few long requests prove nothing. */
+    if (closing->failed == 0 && evidence_all(closing->evidence, EVIDENCE_UNPADDED) >
+                                    9 * evidence_all(closing->evidence, EVIDENCE_PADDED)) {
+        fputs("; large values were not tested, because the client ignores \"bytes\"", stdout);
+    }
     print_count("\ntested: ", closing->worlds, "world");
     if (operations > 0) { /* those that an application makes by itself are not counted */
         print_count(", ", operations, "operation");

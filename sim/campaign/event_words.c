@@ -4,6 +4,8 @@
 #include "sim/world/program.h"
 
 #define LETTERS_LEAST  4u
+#define RANDOM_LEAST   5u /* places in which two random names differ */
+#define BLOCK_BYTES    4096u
 #define FRAGMENT_BYTES 64u
 #define LINE_BYTES     400u /* the rest of a line is data */
 
@@ -90,6 +92,54 @@ void event_words_put_file(struct span name, struct text *words)
     }
 }
 
+/* A word that a person has chosen has no digit, and at most one capital letter after a small one. */
+static bool looks_random(const char *part, size_t len)
+{
+    uint32_t signs = 0;
+
+    for (size_t i = 0; i < len; i++) {
+        if (is_digit((uint8_t)part[i])) {
+            return true;
+        }
+        signs += i > 0 && part[i] <= 'Z' && part[i - 1] >= 'a';
+    }
+    return signs > 1;
+}
+
+static bool is_in_name(char sign)
+{
+    return is_digit((uint8_t)sign) || is_letter((uint8_t)sign) || sign == '_';
+}
+
+bool event_words_mask_random(char *name, const char *other)
+{
+    size_t from = 0;
+    size_t end = strlen(name);
+    uint32_t different = 0;
+
+    if (strlen(other) != end) {
+        return false;
+    }
+    while (from < end && name[from] == other[from]) {
+        from++;
+    }
+    while (end > from && name[end - 1] == other[end - 1]) {
+        end--;
+    }
+    for (size_t i = from; i < end; i++) {
+        if (!is_in_name(name[i]) || !is_in_name(other[i])) {
+            return false;
+        }
+        different += name[i] != other[i];
+    }
+    if (different < RANDOM_LEAST ||
+        !(looks_random(name + from, end - from) || looks_random(other + from, end - from))) {
+        return false;
+    }
+    memset(name + from, '0', end - from);
+    return true;
+}
+
 static bool declares(const struct guest *guest, const char *record)
 {
     for (uint32_t i = 0; record != NULL && i < guest->record_count; i++) {
@@ -164,4 +214,30 @@ enum event_class event_words_put(const struct guest_run *run, const struct sim_e
         return EVENT_LINE;
     }
     return EVENT_CLASSES;
+}
+
+uint32_t event_traits(const struct sim_event *event)
+{
+    const struct effect *effect = event->effect;
+    const uint32_t call = EVENT_CHANGES | EVENT_IS_CALL;
+
+    if (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE || event->at == SIM_AT_OPENED) {
+        return EVENT_CHANGES | EVENT_IS_MESSAGE |
+               (event->bytes.len > CALIBRATION_VALUE_BYTES / 2 ? EVENT_IS_LARGE : 0u);
+    }
+    if (event->at == SIM_AT_TRACE || event->at == SIM_AT_STORE) {
+        return EVENT_CHANGES;
+    }
+    if (event->at == SIM_AT_APPEND && effect->offset + effect->bytes.len == effect->length) {
+        return call | EVENT_TAKES_SPACE |
+               (effect->offset % BLOCK_BYTES + effect->bytes.len > BLOCK_BYTES ? EVENT_SPANS_BLOCKS
+                                                                               : 0u);
+    }
+    if (event->at == SIM_AT_RESIZE && effect->c == SIM_SET_NEW) {
+        return call | EVENT_TAKES_SPACE;
+    }
+    if (event->at == SIM_AT_READ) {
+        return EVENT_IS_CALL;
+    }
+    return call | (event->at == SIM_AT_SYNC ? EVENT_SYNCS : 0u);
 }

@@ -3,7 +3,10 @@
 #include "sim/campaign/event_words.h"
 #include "sim/programs/layer/decisions.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/file_calls.h"
 #include "sim/support/protocol_traits.h"
+
+#define BURST_GAP_MS 1u
 
 struct event_kind *calibration_kind(struct calibration *calibration, enum event_class class,
                                     const char *words)
@@ -18,7 +21,7 @@ struct event_kind *calibration_kind(struct calibration *calibration, enum event_
         }
         of_class += kind->class == class ? 1 : 0;
     }
-    if (of_class >= (class == EVENT_LINE ? EVENT_KINDS_MAX * 4 / 6 : EVENT_KINDS_MAX / 6)) {
+    if (of_class >= (class == EVENT_LINE ? EVENT_KINDS_MAX * 4 / 6 : FILE_KINDS_MAX)) {
         return NULL;
     }
     calibration->kind_count++;
@@ -91,19 +94,81 @@ static void follow_decisions(struct observer *observer)
     observer->decided_us = now_us;
 }
 
+/* Only a second name shows that the first was random, so the kind of that one is renamed. */
+static void mask_random_name(struct observer *observer, char name[EVENT_WORDS_BYTES])
+{
+    char original[EVENT_WORDS_BYTES];
+    char masked[EVENT_WORDS_BYTES];
+
+    memcpy(original, name, EVENT_WORDS_BYTES);
+    for (uint32_t i = 0; i < observer->file_count; i++) {
+        char *words = observer->files[i].kind->words;
+        const size_t head = strcspn(words, "\"") + 1;
+        struct text text;
+
+        memcpy(masked, original, EVENT_WORDS_BYTES);
+        if (event_words_mask_random(masked, observer->files[i].name)) {
+            memcpy(name, masked, EVENT_WORDS_BYTES);
+            text_init(&text, words + head, EVENT_WORDS_BYTES - head);
+            event_words_put_file(span_text(masked), &text);
+            text_char(&text, '"');
+        }
+    }
+}
+
+/* NULL if the event has no kind. */
+static struct event_kind *kind_of_event(struct observer *observer, struct sim_event event)
+{
+    const uint32_t known = observer->learned->kind_count;
+    struct first_file file = {0};
+    char name[EVENT_WORDS_BYTES];
+    char room[EVENT_WORDS_BYTES];
+    enum event_class class;
+    struct effect effect;
+    struct text words;
+
+    if ((EVENTS_OF_FILES >> event.at & 1) != 0 && event.effect->name.len < sizeof(name)) {
+        effect = *event.effect;
+        memcpy(file.name, effect.name.at, effect.name.len);
+        memcpy(name, file.name, sizeof(name));
+        mask_random_name(observer, name);
+        effect.name = span_text(name);
+        event.effect = &effect;
+    }
+    text_init(&words, room, sizeof(room));
+    class = event_words_put(observer->run, &event, &words);
+    if (class != EVENT_CLASSES && !words.cut) {
+        file.kind = calibration_kind(observer->learned, class, room);
+    }
+    if (class == EVENT_FILE && observer->learned->kind_count > known) {
+        observer->files[observer->file_count++] = file;
+    }
+    return file.kind;
+}
+
+static void count_traffic(struct observer *observer, const struct sim_event *event)
+{
+    uint64_t kib_s;
+
+    observer->sent_bytes[event->process] += event->bytes.len;
+    kib_s = observer->sent_bytes[event->process] * 1000 / 1024 /
+            (CALIBRATION_OUTAGE_MS - CALIBRATION_STEADY_MS);
+    if (kib_s > observer->learned->traffic_kib_s) {
+        observer->learned->traffic_kib_s = kib_s;
+    }
+}
+
 static enum sim_verdict on_event(void *context, struct sim *sim, const struct sim_event *event)
 {
     struct observer *observer = context;
     const bool steady = observer->phase == PHASE_STEADY;
     const bool of_client = event->process >= observer->servers;
     const uint32_t subject = steady ? observer->leader : observer->victim;
-    char room[EVENT_WORDS_BYTES];
+    const uint32_t now_ms = (uint32_t)((sim_now(sim) - observer->phase_us) / 1000);
     struct event_sighting *seen;
     struct event_kind *kind;
-    enum event_class class;
-    struct text words;
 
-    if (++observer->events == CALIBRATION_EVENTS_MAX) {
+    if (event->at != SIM_AT_READ && ++observer->events == CALIBRATION_EVENTS_MAX) {
         observer->learned->cut_short_ms = sim_now(sim) / 1000 + 1;
         run_end_now(observer->whole);
     }
@@ -115,13 +180,14 @@ static enum sim_verdict on_event(void *context, struct sim *sim, const struct si
         (steady && has_reached(observer, CALIBRATION_OUTAGE_MS))) {
         return SIM_GO;
     }
-    text_init(&words, room, sizeof(room));
-    class = event_words_put(observer->run, event, &words);
-    kind = class == EVENT_CLASSES || words.cut ? NULL
-                                               : calibration_kind(observer->learned, class, room);
+    if (steady && !of_client && event->at == SIM_AT_SEND) {
+        count_traffic(observer, event);
+    }
+    kind = kind_of_event(observer, *event);
     if (kind == NULL) {
         return SIM_GO;
     }
+    kind->traits |= event_traits(event);
     kind->of_service = kind->of_service || !is_of_ensemble(observer, event->process);
     kind->servers |= steady && !of_client ? 1ull << event->process : 0;
     seen =
@@ -129,7 +195,8 @@ static enum sim_verdict on_event(void *context, struct sim *sim, const struct si
                                                          : event->process == subject ? ACTOR_SUBJECT
                                                                                      : ACTOR_OTHER];
     seen->after_crash = observer->victim_was_down || observer->phase == PHASE_RESTART;
-    seen->last_ms = (uint32_t)((sim_now(sim) - observer->phase_us) / 1000);
+    seen->bursts += seen->count == 0 || now_ms > seen->last_ms + BURST_GAP_MS;
+    seen->last_ms = now_ms;
     seen->first_ms = seen->count++ == 0 ? seen->last_ms : seen->first_ms;
     return SIM_GO;
 }
@@ -276,12 +343,11 @@ void observer_init(struct observer *observer, const struct random_ask *ask,
 
 /* The generator has copied the words of the kind into the line. */
 static void count_trigger(struct observer *observer, const struct scn_line *line,
-                          const struct scn_action *action)
+                          enum pair_fault fault)
 {
     const struct span last = line->tokens[line->token_count - 1].text;
     const uint8_t *first = line->tokens[0].text.at;
     const struct span text = span_make(first, (size_t)(last.at + last.len - first));
-    const enum pair_fault fault = pair_fault_of(action);
 
     for (uint32_t i = 0; i < observer->known->kind_count; i++) {
         if (span_contains(text, observer->known->kinds[i].words)) {
@@ -307,7 +373,9 @@ void observer_finish(struct observer *observer, const struct run *run, uint64_t 
     for (uint32_t i = 0; observer->known != NULL && i + 1 < scenario->line_count; i++) {
         if (scenario->lines[i].kind == SCN_ON && scenario->lines[i + 1].kind == SCN_ACTION &&
             run_has_fired(run, i)) {
-            count_trigger(observer, &scenario->lines[i], scenario->lines[i + 1].action);
+            count_trigger(observer, &scenario->lines[i],
+                          run_has_hit(run, i) ? pair_fault_of(scenario->lines[i + 1].action)
+                                              : PAIR_FAULTS);
         }
     }
 }

@@ -7,13 +7,14 @@
 #include "sim/search/random/pairs.h"
 #include "sim/search/random/random.h"
 
-#define OBSERVED_MAX 64u /* servers */
+#define OBSERVED_MAX   64u /* servers */
+#define FILE_KINDS_MAX (EVENT_KINDS_MAX / 6)
 
 struct hardness {
     uint64_t outages, long_outages; /* the second have outlasted a failover */
     uint64_t leader_changes;
     uint32_t faults[EVENT_KINDS_MAX]; /* the triggers that fired, by calibration->kinds */
-    uint16_t tried[EVENT_KINDS_MAX];  /* which of event_kind.faults they have injected */
+    uint16_t tried[EVENT_KINDS_MAX];  /* which of event_kind.faults have had an effect there */
 };
 
 struct observer {
@@ -39,6 +40,12 @@ struct observer {
     bool victim_was_down, failed_over;
     bool by_decisions; /* a failover ends with a decision instead of a write */
     uint64_t decided_keys, decided_us;
+    uint64_t sent_bytes[OBSERVED_MAX]; /* in PHASE_STEADY */
+    struct first_file {                /* of a kind */
+        struct event_kind *kind;
+        char name[EVENT_WORDS_BYTES];
+    } files[FILE_KINDS_MAX];
+    uint32_t file_count;
     struct event_sighting seen[EVENT_KINDS_MAX][ACTORS]; /* in this phase */
 };
 

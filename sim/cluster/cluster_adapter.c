@@ -12,6 +12,7 @@
 #include "sim/service/service_wire.h"
 
 #define LINE_SHOWN_BYTES 60u
+#define LARGE_BYTES      8192u /* no request is half as long without padding */
 #define FORMED_POLL_US   100000u
 
 struct adapter {
@@ -34,6 +35,7 @@ struct adapter {
         struct service_request request;
         uint32_t server;
         bool used;
+        uint64_t sent_bytes; /* by the program, for this request */
     } open, next;
 };
 
@@ -85,6 +87,11 @@ static enum message_verdict send_reply(struct adapter *adapter, const struct mes
 
     if (verdict == MESSAGE_GOOD) {
         service_send_reply(adapter->fx, &reply);
+    }
+    if (verdict == MESSAGE_GOOD && reply.fate == SERVICE_OK && adapter->open.used &&
+        request->op != SERVICE_GET && request->op != SERVICE_READ &&
+        service_value_bytes(adapter->run) >= LARGE_BYTES) {
+        guest_count_padding(adapter->run, adapter->open.sent_bytes >= LARGE_BYTES / 2);
     }
     /* A cas that finds another value has been served. */
     if (verdict == MESSAGE_GOOD && reply.fate != SERVICE_OK &&
@@ -335,6 +342,8 @@ static void take_effects(struct adapter *adapter, uint32_t from)
         message = effect.kind == FX_TRACE && effect.id == SIM_TRACE_OUTPUT &&
                   effect.OUTPUT_DESCRIPTOR == 1 && text_trim(effect.bytes).len > 0;
         effect.OUTPUT_IS_MESSAGE = message ? 1 : effect.OUTPUT_IS_MESSAGE;
+        adapter->open.sent_bytes +=
+            effect.kind == FX_SEND || effect.kind == FX_POST ? effect.bytes.len : 0;
         fx_emit(fx, effect);
         if (message) {
             take_line(adapter, effect.bytes);

@@ -26,6 +26,8 @@
     X(ANSWERED, "answered")         /* of those, in which each server had to answer again */     \
     X(UNWATCHED, "unwatched")       /* of those, with a server that was judged in neither way */ \
     X(SURVIVED, "survived")         /* runs in which survives= was tested */                     \
+    X(PADDED, "padded")             /* acknowledged writes with large values */                  \
+    X(UNPADDED, "unpadded")         /* those whose client sent far fewer bytes than asked */     \
     X(OPERATIONS, "operations")     /* begun */                                                  \
     X(ACKNOWLEDGED, "acknowledged") /* operations */                                             \
     X(OBSERVED, "observed")         /* trace events and messages that the guest's checks saw */  \

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Tests the table of fault verbs against the manual, and `--omit VERB` against random worlds. usage: faults.py BUILD"""
+"""Tests the tables of faults against the manual, and `--omit VERB` against random worlds.
+
+usage: faults.py BUILD [--write]; --write only updates the table of kinds in docs/simulate/fuzzing.md.
+"""
 import collections
 import functools
 import itertools
@@ -54,6 +57,18 @@ def check_omit(options, themes=()):
         verify(after < before, verb, 'is not removed by', kinds)
 
 
+def with_kinds(text):
+    rows = subprocess.run([BUILD / 'tests/list_faults', 'kinds'], stdout=subprocess.PIPE, text=True, check=True).stdout
+    table = re.search(r'\| Profiles \| Only for \|\n[|-]+\n((?:\|.*\n)*)', text)
+    return text[:table.start(1)] + rows + text[table.end(1):]
+
+
+fuzzing = Path(ROOT, 'docs/simulate/fuzzing.md')
+written = fuzzing.read_text(encoding='utf-8')
+if '--write' in sys.argv:
+    fuzzing.write_text(with_kinds(written), encoding='utf-8')
+    sys.exit()
+verify(written == with_kinds(written), 'the table of kinds is outdated; run this test with --write')
 page = Path(ROOT, 'docs/reference/scenario-language.md').read_text(encoding='utf-8')
 verify(f'---|\n{TABLE}\n' in page, 'the table of faults should be:\n' + TABLE)
 verify('"delay"' in fuzz((), 1, ['dealy']).stderr, 'a misspelt verb is not suggested')

@@ -1,5 +1,6 @@
-/* Prints the rows of scn_verbs as the manual's table of faults has them, for faults.py. */
+/* Prints the rows of the manual's table of verbs, or with an argument of kinds, for faults.py. */
 #include "sim/scenario/faults.h"
+#include "sim/search/random/fault_kinds.h"
 
 #include <stdio.h>
 
@@ -15,8 +16,43 @@ static void put_kinds(const struct scn_verb *verb)
     }
 }
 
-int main(void)
+static void put_names(uint32_t bits, const char *const *names)
 {
+    const char *before = " ";
+
+    for (uint32_t i = 0; names[i] != NULL; i++) {
+        if ((bits >> i & 1) != 0) {
+            printf("%s%s", before, names[i]);
+            before = ", ";
+        }
+    }
+    printf(" |");
+}
+
+static int put_random_kinds(void)
+{
+    static const char *const profiles[] = {
+        "`network`", "`crash`", "`disk`", "`clock`", "[lost data](#lost-data)", NULL};
+    static const char *const systems[] = {"ZooKeeper", "guests", "programs", NULL};
+
+    for (const struct fault_kind *kind = fault_kinds; kind < fault_kinds + FAULT_KINDS; kind++) {
+        printf("| `%s` | %s |", kind->name, kind->help);
+        put_names(kind->profiles, profiles);
+        put_names((kind->only_if & HAS_PROGRAMS) != 0 ? FOR_PROGRAMS
+                  : kind->not_for == 0                ? 0
+                                                      : ~kind->not_for,
+                  systems);
+        printf("\n");
+    }
+    return fflush(stdout) == 0 ? 0 : 1;
+}
+
+int main(int argc, char **argv)
+{
+    (void)argv;
+    if (argc > 1) {
+        return put_random_kinds();
+    }
     for (uint32_t i = 0; i < scn_verb_count; i++) {
         const struct scn_verb *verb = &scn_verbs[i];
 

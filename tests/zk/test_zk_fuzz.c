@@ -246,7 +246,7 @@ START_TEST(kinds_that_conflict_never_meet)
         seen |= kinds;
     }
     for (size_t i = 0; i < 2 * sizeof(pairs) / sizeof(pairs[0]); i++) {
-        ck_assert_uint_ne(seen & bit_of(pairs[i / 2][i % 2]), 0);
+        ck_assert((seen & bit_of(pairs[i / 2][i % 2])) != 0);
     }
 }
 END_TEST

@@ -17,6 +17,11 @@ class Refused(Exception):
     """The request has certainly had no effect, and never will. The simulator retries it, also at other servers."""
 
 
+def pad(value: Any, request: Message) -> str:
+    """Many worlds ask for large values, so that buffers, messages and files grow. int() ignores the added spaces."""
+    return str(value).ljust(request.get('bytes', 0))
+
+
 def run(call: Callable[[str, Message, float], Message]) -> None:
     replies, sys.stdout = sys.stdout, sys.stderr  # so a print() in `call` goes to the log
     for line in sys.stdin:

@@ -155,6 +155,11 @@ void guest_count_survival(struct guest_run *run)
     run_evidence(run_of(run))->counts[EVIDENCE_SURVIVED].all = 1;
 }
 
+void guest_count_padding(struct guest_run *run, bool padded)
+{
+    run_count(run_of(run), padded ? EVIDENCE_PADDED : EVIDENCE_UNPADDED);
+}
+
 void guest_count_isolation(struct guest_run *run, uint32_t conflicts, uint32_t anomalies)
 {
     run_evidence(run_of(run))->conflicts = conflicts;

@@ -17,6 +17,8 @@
 /* So long after its return, a single server gets so many writes without a pause. */
 #define CALIBRATION_RUSH_MS 2000u
 #define CALIBRATION_RUSH    200u
+/* The size of their values exceeds the usual buffer of 8 KiB. */
+#define CALIBRATION_VALUE_BYTES 9000u
 /* A run ends after so many events. A limit of CPU time would make worlds depend on the machine. */
 #define CALIBRATION_EVENTS_MAX 100000u
 
@@ -48,14 +50,27 @@ enum event_actor {
 
 struct event_sighting {
     uint32_t count;    /* in one phase; 0: it was not seen */
+    uint32_t bursts;   /* of events in quick succession, such as the writes of one snapshot */
     uint32_t first_ms; /* after the beginning of that phase */
     uint32_t last_ms;
     bool after_crash; /* the failed server of that phase was down, and not only unreachable */
 };
 
+/* What the events of a kind have been, which decides the faults that can hit them. */
+enum {
+    EVENT_CHANGES = 1 << 0, /* anything but the read of a file */
+    EVENT_IS_MESSAGE = 1 << 1,
+    EVENT_IS_LARGE = 1 << 2, /* a message whose size may come from CALIBRATION_VALUE_BYTES */
+    EVENT_IS_CALL = 1 << 3,  /* on a file */
+    EVENT_SYNCS = 1 << 4,
+    EVENT_TAKES_SPACE = 1 << 5,
+    EVENT_SPANS_BLOCKS = 1 << 6, /* a write that can be short */
+};
+
 struct event_kind {
     char words[EVENT_WORDS_BYTES]; /* as in an `on` line: syncs "log.*" */
     enum event_class class;
+    uint32_t traits;
     bool of_service;  /* not only servers of a ZooKeeper ensemble have it */
     uint32_t faults;  /* those that are aimed at it, as bits: see pairs.h */
     uint64_t servers; /* those that have it in PHASE_STEADY, as bits */
@@ -63,8 +78,9 @@ struct event_kind {
 };
 
 struct calibration {
-    uint64_t failover_ms;  /* 0: it could not be measured */
-    uint64_t cut_short_ms; /* when a run has reached CALIBRATION_EVENTS_MAX; or 0 */
+    uint64_t failover_ms;   /* 0: it could not be measured */
+    uint64_t cut_short_ms;  /* when a run has reached CALIBRATION_EVENTS_MAX; or 0 */
+    uint64_t traffic_kib_s; /* that the busiest server has sent in PHASE_STEADY */
     uint32_t servers, kind_count;
     struct event_kind kinds[EVENT_KINDS_MAX];
 };

@@ -49,6 +49,7 @@ enum {
     HAS_NO_OWN_FAULTS = 1 << 7, /* the user's `fuzz` line has none at random times */
     HAS_ACTIONS = 1 << 8,
     HAS_NEXT_VERSION = 1 << 9,
+    HAS_STREAMS = 1 << 10,
 };
 
 /* The occasions for a fault. In all but the first, the caller chooses <target> and a duration. */
@@ -56,6 +57,14 @@ enum fault_use {
     USE_SCATTERED = 1 << 0, /* at a random time */
     USE_TRIGGERED = 1 << 1, /* at a random event */
     USE_CHAINED = 1 << 2,   /* at a step of the recovery from another fault */
+    /* In the episodes of a dense world: */
+    USE_OUTAGE = 1 << 3,       /* the other servers must go on without the target */
+    USE_DELUSION = 1 << 4,     /* it is cut off, and does not notice that in time */
+    USE_IMPAIRMENT = 1 << 5,   /* it works only in part */
+    USE_AT_FILE = 1 << 6,      /* the same, at one of its calls on a file */
+    USE_INTERRUPTION = 1 << 7, /* it is back before the others have noticed */
+    USE_SLOWNESS = 1 << 8,     /* all servers become slow */
+    USE_PAIRED = 1 << 9,       /* see pairs.h */
 };
 
 /* What ends a fault that is given no duration. */

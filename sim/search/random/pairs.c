@@ -5,26 +5,28 @@
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random_world.h"
 
-#define AT_ANY     ((1u << EVENT_CLASSES) - 1)
-#define AT_MESSAGE (1u << EVENT_MESSAGE)
-#define AT_FILE    (1u << EVENT_FILE)
-
 static const struct {
     const char *name;
-    kind_set kinds;
-    uint32_t classes;
+    uint32_t kind;
+    uint32_t traits; /* the event must have all of these */
     bool needs_peers;
 } faults[PAIR_FAULTS] = {
-    [PAIR_KILL] = {"kill", BIT(CRASH), AT_ANY, false},
-    [PAIR_POWER] = {"power", BIT(CRASH) | BIT(POWER), AT_ANY, false},
-    [PAIR_CUT] = {"cut", BIT(CUT), AT_ANY, true},
-    [PAIR_BREAK] = {"break", BIT(BREAK), AT_MESSAGE, false},
-    [PAIR_PAUSE] = {"pause", BIT(PAUSE), AT_ANY, true},
-    [PAIR_STUCK] = {"stuck", BIT(DISK_STUCK), AT_FILE, false},
-    [PAIR_EIO] = {"eio", BIT(DISK_ERROR), AT_FILE, false},
-    [PAIR_FULL] = {"full", BIT(DISK_FULL), AT_FILE, false},
-    [PAIR_FAIL_FSYNC] = {"fail-fsync", BIT(SYNC_FAILS), AT_FILE, false},
+    [PAIR_KILL] = {"kill", KIND_CRASH, EVENT_CHANGES, false},
+    [PAIR_POWER] = {"power", KIND_POWER, EVENT_CHANGES, false},
+    [PAIR_CUT] = {"cut", KIND_CUT, EVENT_CHANGES, true},
+    [PAIR_BREAK] = {"break", KIND_BREAK, EVENT_IS_MESSAGE, false},
+    [PAIR_PAUSE] = {"pause", KIND_PAUSE, EVENT_CHANGES, true},
+    [PAIR_STUCK] = {"stuck", KIND_DISK_STUCK, EVENT_IS_CALL | EVENT_CHANGES, false},
+    [PAIR_EIO] = {"eio", KIND_DISK_ERROR, EVENT_IS_CALL, false},
+    [PAIR_FULL] = {"full", KIND_DISK_FULL, EVENT_TAKES_SPACE, false},
+    [PAIR_FAIL_FSYNC] = {"fail-fsync", KIND_SYNC_FAILS, EVENT_SYNCS, false},
+    [PAIR_SHORT] = {"short", KIND_DISK_FULL, EVENT_SPANS_BLOCKS, false},
 };
+
+uint32_t pair_fault_kind(enum pair_fault fault)
+{
+    return faults[fault].kind;
+}
 
 const char *pair_fault_name(enum pair_fault fault)
 {
@@ -43,23 +45,37 @@ enum pair_fault pair_fault_of(const struct scn_action *action)
                    ? PAIR_POWER
                    : PAIR_KILL;
     }
+    if (action->fault->fault == SCN_FULL && action->args[1].given) {
+        return PAIR_SHORT;
+    }
     while (fault < PAIR_FAULTS && strcmp(faults[fault].name, action->fault->name) != 0) {
         fault++;
     }
     return action->fault->fault == SCN_ISOLATE ? PAIR_CUT : (enum pair_fault)fault;
 }
 
+/* The faults of these kinds, as bits. A power loss is also a crash. */
+static uint32_t faults_of(kind_set kinds)
+{
+    uint32_t bits = 0;
+
+    kinds &= kind_set_has(kinds, KIND_CRASH) ? KINDS_EVERY : ~BIT(POWER);
+    for (uint32_t fault = 0; fault < PAIR_FAULTS; fault++) {
+        bits |= kind_set_has(kinds, faults[fault].kind) ? 1u << fault : 0;
+    }
+    return bits;
+}
+
 void pairs_list(const struct random_ask *ask, struct calibration *calibration)
 {
-    const kind_set allowed = random_aimed_kinds(ask);
+    const uint32_t allowed = faults_of(random_aimed_kinds(ask));
 
     for (uint32_t i = 0; i < calibration->kind_count; i++) {
         struct event_kind *kind = &calibration->kinds[i];
 
         kind->faults = 0;
         for (uint32_t fault = 0; kind->of_service && fault < PAIR_FAULTS; fault++) {
-            if ((faults[fault].kinds & ~allowed) == 0 &&
-                (faults[fault].classes >> kind->class & 1) != 0 &&
+            if ((allowed >> fault & 1) != 0 && (faults[fault].traits & ~kind->traits) == 0 &&
                 (calibration->servers > 1 || !faults[fault].needs_peers)) {
                 kind->faults |= 1u << fault;
             }
@@ -67,12 +83,13 @@ void pairs_list(const struct random_ask *ask, struct calibration *calibration)
     }
 }
 
-uint64_t pairs_count(const struct calibration *calibration)
+uint64_t pairs_count(const struct calibration *calibration, kind_set kinds)
 {
+    const uint32_t allowed = faults_of(kinds);
     uint64_t count = 0;
 
     for (uint32_t i = 0; calibration != NULL && i < calibration->kind_count; i++) {
-        count += bits_count(calibration->kinds[i].faults);
+        count += bits_count(calibration->kinds[i].faults & allowed);
     }
     return count;
 }
@@ -90,9 +107,10 @@ static bool are_coprime(uint64_t one, uint64_t other)
 
 /* Steps of the golden ratio spread any few successive numbers evenly over the list, so they hit
  * different events before they return to one. */
-struct pair pairs_at(const struct calibration *calibration, uint64_t number)
+struct pair pairs_at(const struct calibration *calibration, kind_set kinds, uint64_t number)
 {
-    const uint64_t count = pairs_count(calibration);
+    const uint32_t allowed = faults_of(kinds);
+    const uint64_t count = pairs_count(calibration, kinds);
     const struct event_kind *kind = calibration->kinds;
     uint64_t stride = count * 618034 / 1000000;
     uint64_t index;
@@ -102,10 +120,11 @@ struct pair pairs_at(const struct calibration *calibration, uint64_t number)
     while (!are_coprime(count, stride)) {
         stride++;
     }
-    for (index = number % count * stride % count; index >= bits_count(kind->faults); kind++) {
-        index -= bits_count(kind->faults);
+    for (index = number % count * stride % count; index >= bits_count(kind->faults & allowed);
+         kind++) {
+        index -= bits_count(kind->faults & allowed);
     }
-    for (left = kind->faults; index > 0; index--) {
+    for (left = kind->faults & allowed; index > 0; index--) {
         left &= left - 1;
     }
     return (struct pair){kind, (enum pair_fault)__builtin_ctz(left)};

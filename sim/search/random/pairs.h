@@ -3,6 +3,7 @@
 #define SIM_SEARCH_RANDOM_PAIRS_H
 
 #include "sim/search/random/calibration.h"
+#include "sim/search/random/kind_set.h"
 
 struct random_ask;
 struct scn_action;
@@ -17,6 +18,7 @@ enum pair_fault {
     PAIR_EIO,
     PAIR_FULL,
     PAIR_FAIL_FSYNC,
+    PAIR_SHORT,
     PAIR_FAULTS
 };
 
@@ -26,13 +28,16 @@ struct pair {
 };
 
 const char *pair_fault_name(enum pair_fault fault);
+/* Its kind in fault_kinds.def. */
+uint32_t pair_fault_kind(enum pair_fault fault);
 /* PAIR_FAULTS if the action is none of them. */
 enum pair_fault pair_fault_of(const struct scn_action *action);
 
 /* Set the `faults` of each kind to those that suit it, and that the search allows. */
 void pairs_list(const struct random_ask *ask, struct calibration *calibration);
-uint64_t pairs_count(const struct calibration *calibration);
+/* These two consider only the pairs whose fault is of these kinds. */
+uint64_t pairs_count(const struct calibration *calibration, kind_set kinds);
 /* Any pairs_count successive numbers give each pair once. That count must not be 0. */
-struct pair pairs_at(const struct calibration *calibration, uint64_t number);
+struct pair pairs_at(const struct calibration *calibration, kind_set kinds, uint64_t number);
 
 #endif

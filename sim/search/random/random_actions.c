@@ -5,7 +5,23 @@
 #include "sim/search/random/random_part.h"
 
 /* A paused server must not outlast the repairs, and then exit during the final checks. */
-#define UPGRADE_OPTIONS " timeout=3s"
+#define UPGRADE_MS        3000u
+#define COMMAND_LEAST_MS  10000u
+#define RECOVERY_USUAL_MS 30000u
+
+uint64_t random_command_ms(const struct random_operator *op)
+{
+    const uint64_t recovery_ms = op->recovery_ms == 0 ? RECOVERY_USUAL_MS : op->recovery_ms;
+
+    return recovery_ms > COMMAND_LEAST_MS ? recovery_ms : COMMAND_LEAST_MS;
+}
+
+static void put_timeout(const struct random_operator *op, uint64_t timeout_ms)
+{
+    draws_put(op->out, " timeout=");
+    draws_put_u64(op->out, timeout_ms);
+    draws_put(op->out, "ms\n");
+}
 
 uint64_t random_servers_with(const struct random_operator *op, enum part_kind kind)
 {
@@ -44,7 +60,7 @@ void random_put_do(const struct random_operator *op, const struct program_comman
         draws_put(op->out, " ");
         bytes_raw(op->out, target.at, target.len);
     }
-    draws_put(op->out, "\n");
+    put_timeout(op, random_command_ms(op));
 }
 
 /* ---- scattered worlds ---- */
@@ -58,12 +74,11 @@ static void put_at(const struct random_operator *op, uint64_t nth, uint64_t coun
 }
 
 static void put_verb(const struct random_operator *op, const char *verb, uint32_t server,
-                     const char *options)
+                     uint64_t timeout_ms)
 {
     draws_put(op->out, verb);
     bytes_raw(op->out, op->names[server].at, op->names[server].len);
-    draws_put(op->out, options);
-    draws_put(op->out, "\n");
+    put_timeout(op, timeout_ms);
 }
 
 /* Named actions are for the nodes, or for all servers if there are none. */
@@ -103,9 +118,9 @@ void random_scatter_replacements(const struct random_operator *op, uint32_t part
         const uint32_t server = random_server_of(op, servers);
 
         put_at(op, 2 * i, 2 * count, calm_ms);
-        put_verb(op, "leave ", server, "");
+        put_verb(op, "leave ", server, random_command_ms(op));
         put_at(op, 2 * i + 1, 2 * count, calm_ms);
-        put_verb(op, "join ", server, "");
+        put_verb(op, "join ", server, random_command_ms(op));
     }
 }
 
@@ -125,6 +140,6 @@ void random_scatter_upgrades(const struct random_operator *op, uint32_t part, ui
 
         *(upgrades ? &old : &back) &= ~(1ull << server);
         put_at(op, i, count, calm_ms);
-        put_verb(op, upgrades ? "upgrade " : "rollback ", server, UPGRADE_OPTIONS);
+        put_verb(op, upgrades ? "upgrade " : "rollback ", server, UPGRADE_MS);
     }
 }

@@ -14,8 +14,12 @@ struct random_operator {
     struct draws *draws;
     struct bytes *out;
     const struct span *names;
-    uint32_t servers; /* from 1 to 64 */
+    uint32_t servers;     /* from 1 to 64 */
+    uint64_t recovery_ms; /* 0: the cluster has no such option */
 };
+
+/* The time that a command may take. */
+uint64_t random_command_ms(const struct random_operator *op);
 
 /* The servers that have this entry, as bits. */
 uint64_t random_servers_with(const struct random_operator *op, enum part_kind kind);

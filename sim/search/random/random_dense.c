@@ -19,6 +19,7 @@
 #define OWN_WRITE_MS       250u    /* assumed for the workload of the user's file */
 #define WALK_EPISODES      14u
 #define OPERATOR_EPISODES  12u
+#define UNUSUAL_PAIRS      4u
 #define PACE_OPERATOR      6u
 #define CALM_RATE          12u /* operations per second, as in the calibration */
 #define PACE_CALM_MAX      24u
@@ -29,9 +30,6 @@
 
 #define KINDS_CALM   (KINDS_CRASH | BIT(PAUSE) | BIT(CUT) | BIT(BREAK) | KINDS_DISK)
 #define KINDS_OUTAGE (BIT(CRASH) | BIT(POWER) | BIT(CUT))
-#define KINDS_DENSE                                                                   \
-    (KINDS_CRASH | BIT(PAUSE) | (KINDS_LINK & ~BIT(LATE)) | KINDS_POST | KINDS_DISK | \
-     KINDS_CLOCK | BIT(STALL))
 
 /* The operations of all clients in the time of a failover. The seeds take turns, so that a short
  * campaign has each pace. */
@@ -49,14 +47,16 @@ bool random_is_busy(const struct world *world)
 
 kind_set random_dense_kinds(struct world *world, kind_set all)
 {
-    kind_set kinds = BIT(EPISODE) | BIT(EVENT) | (random_is_busy(world) ? BIT(STALL) : 0);
+    const kind_set dense = random_basic_kinds() | BIT(STALL);
+    kind_set kinds = BIT(EPISODE) | BIT(EVENT) | (dense & random_unusual_kinds()) |
+                     (random_is_busy(world) ? BIT(STALL) : 0);
 
     random_part_enter(&world->draws, PART_DENSE_KINDS);
-    for (uint32_t place = 0; place < kind_order_place(&world->order, KIND_ACTION); place++) {
+    for (uint32_t place = 0; place < world->order.count; place++) {
         const uint32_t kind = world->order.kinds[place];
         const uint64_t eighths = kind_set_has(KINDS_OUTAGE, kind) ? 7 : 5;
 
-        kinds |= draws_below(&world->draws, 8) < eighths ? KINDS_DENSE & kind_set_of(kind) : 0;
+        kinds |= draws_below(&world->draws, 8) < eighths ? dense & kind_set_of(kind) : 0;
     }
     if (world->style != STYLE_MIXED) {
         kinds = BIT(EPISODE) | KINDS_CALM;
@@ -228,18 +228,6 @@ void random_add_load(struct world *world)
                   world->form == FORM_DENSE ? draws_spread(&world->draws, 8, 63) : 10);
 }
 
-/* Large values change the sizes of messages, by which the calibration knows them. So the worlds
- * that try most of the pairs keep small ones. */
-void random_add_value_bytes(struct world *world)
-{
-    random_part_enter(&world->draws, PART_VALUE_BYTES);
-    if (world->form == FORM_DENSE && world->style != STYLE_MANY_PAIRS && random_may_rush(world) &&
-        !random_base_replaces(world->ask->base, "workload") && draws_one_in(&world->draws, 3)) {
-        draws_put(&world->workload, " bytes=");
-        draws_put_u64(&world->workload, draws_spread(&world->draws, 128, 32767));
-    }
-}
-
 /* ---- the episodes ---- */
 
 static bool has_endless_workload(const struct world *world)
@@ -368,13 +356,24 @@ static uint64_t first_pair(const struct series *series)
 static void put_pairs(struct series *series, const struct plan *plan)
 {
     struct world *world = series->world;
+    const struct calibration *calibration = world->ask->calibration;
+    const kind_set unusual = random_unusual_kinds();
+    const uint64_t count = pairs_of_seed(series, world->ask->seed);
     const uint64_t first = first_pair(series);
 
     put_operator(series, plan, 0);
-    for (uint32_t i = 0;
-         i < pairs_of_seed(series, world->ask->seed) && (i == 0 || has_time(series, plan)); i++) {
+    for (uint32_t i = 0; i < count && (i == 0 || has_time(series, plan)); i++) {
         random_part_enter_variant(&world->draws, PART_EPISODES, i);
-        series_put_aimed_episode(series, pairs_at(world->ask->calibration, first + i));
+        series_put_aimed_episode(series, pairs_at(calibration, ~unusual, first + i));
+    }
+    /* These come last, since they may end every world of a system that excludes them. */
+    for (uint32_t i = 0;
+         i < UNUSUAL_PAIRS && i < pairs_count(calibration, world->kinds & unusual) &&
+         has_time(series, plan);
+         i++) {
+        random_part_enter_variant(&world->draws, PART_EPISODES, count + i);
+        series_put_aimed_episode(
+            series, pairs_at(calibration, unusual, draws_below(&world->draws, UINT32_MAX)));
     }
     random_part_enter(&world->draws, PART_CALM);
     series_wait(series, 2 * series_draw_outage(series));
@@ -394,6 +393,7 @@ void random_write_episodes(struct world *world)
         series.write_ms = 0;
     }
     series.in_round = locking;
+    series.has_workload = has_endless_workload(world);
     series.may_rush = random_may_rush(world);
     series.may_linger =
         !has_run_line(world) && plan.operations * 1000 <= LINGER_RATE_MAX * plan.failover_ms;
@@ -407,7 +407,8 @@ void random_write_episodes(struct world *world)
         put_only_operator(&series, &plan);
     } else if (world->style == STYLE_WALK && series_can_walk(&series)) {
         put_walk(&series, &plan);
-    } else if (world->style != STYLE_MIXED && pairs_count(world->ask->calibration) > 0) {
+    } else if (world->style != STYLE_MIXED &&
+               pairs_count(world->ask->calibration, ~random_unusual_kinds()) > 0) {
         put_pairs(&series, &plan);
     } else {
         put_mixed_episodes(&series, &plan);

@@ -19,8 +19,6 @@ void random_write_dense_workload(struct world *world, const char *line);
 void random_write_system_workload(struct world *world, uint64_t until_ms);
 /* Add load= to the `workload` line. */
 void random_add_load(struct world *world);
-/* Add bytes= to it in some worlds. */
-void random_add_value_bytes(struct world *world);
 bool random_may_rush(const struct world *world);
 /* Its generated workload consists of list-append transactions. */
 bool random_has_transactions(const struct world *world);
@@ -30,6 +28,12 @@ void random_write_episodes(struct world *world);
  * second returns false if the world has none. */
 void random_write_survival(struct world *world);
 bool random_write_restart(struct world *world);
+
+/* ---- random_values.c ---- */
+bool random_may_pad(const struct world *world);
+void random_choose_value_bytes(struct world *world);
+/* Add that size to the `workload` line. */
+void random_add_value_bytes(struct world *world);
 
 /* ---- random_calibration.c ---- */
 kind_set random_calibration_kinds(const struct random_ask *ask, kind_set allowed);

@@ -11,7 +11,7 @@
 /* Only servers are struck: a client has no disk, and its clock measures the protocol. */
 static void put_triggered(struct world *world, uint64_t at_ms)
 {
-    const struct fault_choice fault = random_choose_fault(world, USE_TRIGGERED);
+    const struct fault_choice fault = random_choose_fault(world, USE_TRIGGERED, KINDS_EVERY);
     uint64_t for_ms = draws_spread(&world->draws, 20, 4000);
 
     if (fault.form == NULL || !kind_set_has(world->kinds, fault.kind)) {

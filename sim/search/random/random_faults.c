@@ -101,7 +101,8 @@ static void put_rates(struct world *world)
     };
     /* Lossy links would keep a dense world from the healthy periods that its episodes need. */
     const kind_set kinds =
-        world->drawn & (world->form == FORM_DENSE ? ~(BIT(LOSE) | BIT(BREAK)) : KINDS_EVERY);
+        world->drawn &
+        (world->form == FORM_DENSE ? ~(BIT(LOSE) | BIT(BREAK) | BIT(LATE)) : KINDS_EVERY);
 
     put_rate(world, 0, "delay", "[50us..500us]..[600us..20ms]");
     put_rate(world, 0, "sync", "[50us..500us]..[600us..40ms]");

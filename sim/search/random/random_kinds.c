@@ -1,6 +1,7 @@
 /* random_kinds.c - chooses the kinds of faults of a world, from its profile and its template. */
 #include "base/array.h"
 #include "sim/byzantine.h"
+#include "sim/runner/story.h"
 #include "sim/scenario/faults.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/kind_words.h"
@@ -80,6 +81,26 @@ kind_set random_basic_kinds(void)
         kinds |= row->sixths == 0 && row->weight == 0 && !row->apart ? kind_set_of(kind) : 0;
     }
     return kinds;
+}
+
+kind_set random_unusual_kinds(void)
+{
+    kind_set kinds = 0;
+
+    for (uint32_t kind = 0; kind < FAULT_KINDS; kind++) {
+        kinds |= run_unusual_bit(fault_kinds[kind].name) != 0 ? kind_set_of(kind) : 0;
+    }
+    return kinds;
+}
+
+/* A system that excludes them would fail early in most of its costly worlds. Two profiles exist for
+ * their sake. */
+static kind_set withheld_kinds(const struct random_ask *ask)
+{
+    return ask->traits.has_programs && ask->seed % UNUSUAL_EVERY != 0 &&
+                   ask->profile != PROFILE_CLOCK && ask->profile != PROFILE_DAMAGE
+               ? random_unusual_kinds()
+               : 0;
 }
 
 /* The kinds of `wanted` displace no others. */
@@ -256,7 +277,7 @@ static uint32_t offers_of(const struct random_ask *ask)
     const bool layouts = guest->byzantine != NULL && guest->byzantine->layout_count > 0;
 
     return (ask->traits.has_programs ? HAS_PROGRAMS : 0u) |
-           (guest->streams_only ? 0u : HAS_DATAGRAMS) |
+           (guest->streams_only ? HAS_STREAMS : HAS_DATAGRAMS) |
            (ask->traits.messages_are_opaque ? 0u : HAS_FIELDS) | (layouts ? HAS_LAYOUTS : 0u) |
            (random_leading_role(guest) != NULL ? HAS_LEADER : 0u) |
            (random_membership_verbs(guest, (const char *[2]){0}) ? HAS_MEMBERSHIP : 0u) |
@@ -506,7 +527,7 @@ static kind_set without(kind_set kinds, kind_set omit)
 
 void random_choose_kinds(struct world *world)
 {
-    const kind_set all = possible(world->ask);
+    const kind_set all = possible(world->ask) & ~withheld_kinds(world->ask);
     struct kind_rule rules[KIND_COUNT];
     kind_set kinds;
 

@@ -4,8 +4,11 @@
 #include "base/ensure.h"
 #include "sim/layers/layers.h"
 #include "sim/scenario/scenario.h"
+#include "sim/search/random/calibration.h"
 #include "sim/search/random/random_world.h"
 #include "sim/search/random/template.h"
+
+#define TRAFFIC_ASSUMED_KIB_S 16u
 
 /* ---- choosing processes ---- */
 
@@ -149,15 +152,26 @@ static void put_power(void *context)
               draws_one_in(&world->draws, 2) && random_has(world, BIT(POWER)) ? " power" : "");
 }
 
+/* Queues grow at the low end. At the high end, only a snapshot or a burst has to wait. A scattered
+ * world must be the same without a calibration. */
+static void put_bandwidth(void *context)
+{
+    struct world *world = context;
+    const struct calibration *calibration =
+        world->form == FORM_DENSE ? world->ask->calibration : NULL;
+    const uint64_t usual =
+        calibration == NULL ? TRAFFIC_ASSUMED_KIB_S : calibration->traffic_kib_s + 1;
+
+    draws_put_u64(world->out, draws_spread(&world->draws, usual / 4 + 1, 8 * usual));
+}
+
 static void put_words(struct world *world, const char *words, const uint64_t *numbers)
 {
-    static const struct template_placeholder placeholders[] = {{"server", put_server},
-                                                               {"name", put_named},
-                                                               {"target", put_focus},
-                                                               {"link", put_link},
-                                                               {"focus", put_focus},
-                                                               {"power", put_power},
-                                                               {0}};
+    static const struct template_placeholder placeholders[] = {
+        {"server", put_server},       {"name", put_named},
+        {"target", put_focus},        {"link", put_link},
+        {"focus", put_focus},         {"power", put_power},
+        {"bandwidth", put_bandwidth}, {0}};
 
     template_put(&(struct template){&world->draws, world->out, placeholders, world}, words,
                  numbers);
@@ -260,10 +274,10 @@ void random_put_until(struct world *world, uint64_t until_ms, uint64_t nth)
 
 /* ---- choosing faults ---- */
 
-struct fault_choice random_choose_fault(struct world *world, enum fault_use use)
+struct fault_choice random_choose_fault(struct world *world, enum fault_use use, kind_set kinds)
 {
     return fault_choose(&world->draws,
-                        &(struct fault_wish){use, world->drawn, .order = &world->order});
+                        &(struct fault_wish){use, world->drawn & kinds, .order = &world->order});
 }
 
 void random_put_fault(struct world *world, const struct fault_form *form, uint64_t for_ms)

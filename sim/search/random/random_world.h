@@ -17,7 +17,6 @@
 #define KINDS_CRASH (BIT(CRASH) | BIT(EVENT) | BIT(POWER) | BIT(TEAR))
 #define KINDS_LINK  (BIT(CUT) | BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK) | BIT(LATE))
 #define KINDS_POST  (BIT(LOSE) | BIT(DOUBLE) | BIT(REORDER))
-#define KINDS_CLOCK (BIT(CLOCK_JUMP) | BIT(CLOCK_DRIFT) | BIT(CLOCK_STOPS))
 #define KINDS_MUTATION                                                                           \
     (BIT(LIE) | BIT(REPLAY) | BIT(WITHHOLD) | BIT(NOISE) | BIT(ALTER) | BIT(EQUIVOCATE) |        \
      BIT(COPY) | BIT(CERTIFICATE) | BIT(IMPERSONATE) | BIT(ECHO) | BIT(RELAY) | BIT(DUPLICATE) | \
@@ -90,6 +89,7 @@ struct world {
     bool twins_apart;   /* the twin of a program has an address of its own */
     uint32_t survives;
     uint64_t recovery_ms;
+    uint64_t value_bytes; /* 0: the values are plain numbers */
     bool locks; /* its partitions of rounds let one server decide alone: see random_byz_lock.c */
 };
 
@@ -101,8 +101,12 @@ static inline const struct dense_system *random_system(const struct world *world
 
 static inline struct random_operator random_operator_of(struct world *world)
 {
-    return (struct random_operator){programs_of(&world->ask->traits), &world->draws, world->out,
-                                    world->names, world->servers};
+    return (struct random_operator){programs_of(&world->ask->traits),
+                                    &world->draws,
+                                    world->out,
+                                    world->names,
+                                    world->servers,
+                                    world->recovery_ms};
 }
 
 /* True if the world has one of these kinds. */
@@ -152,6 +156,9 @@ kind_set random_aimed_kinds(const struct random_ask *ask);
 enum dense_style random_style_of_seed(const struct random_ask *ask, uint64_t seed);
 /* The kinds that a scattered world chooses alike, and injects at independent times. */
 kind_set random_basic_kinds(void);
+/* The kinds that many systems exclude. With programs, one seed of so many has them. */
+kind_set random_unusual_kinds(void);
+#define UNUSUAL_EVERY 3u
 /* Set `order`, `form`, `style`, `kinds`, `drawn`, `triggers` and `sparse`. */
 void random_choose_kinds(struct world *world);
 /* True for a template line that lists kinds of faults, and is not copied into the world. */
@@ -163,7 +170,8 @@ bool random_membership_verbs(const struct guest *guest, const char *verbs[2]);
 /* Print a template (template.h) with these placeholders:
  *   <server>  by name or role      <link>   two processes and a direction, or both
  *   <focus>   world->focus         <power>  " power", or nothing
- *   <name>    a server by name     <target> the same as <focus>, for fault_kinds.def */
+ *   <name>    a server by name     <target> the same as <focus>, for fault_kinds.def
+ *   <bandwidth> in KiB/s, near the traffic of the calibration */
 void random_put(struct world *world, const char *words);
 /* Like random_put, with each # replaced by the next of `numbers`. Returns false, and prints
  * nothing, if the world lacks one of `kinds`. */
@@ -194,8 +202,8 @@ void random_choose_focus(struct world *world);
 /* Move a random choice of `count` servers to the front of `order`, which gets all of them. */
 void random_choose_servers(struct world *world, uint32_t count, uint8_t order[PROCESSES_MAX]);
 
-/* One of the forms for this use, of the kinds that were drawn for this world. */
-struct fault_choice random_choose_fault(struct world *world, enum fault_use use);
+/* One of the forms for this use, of those of the kinds that were drawn for this world. */
+struct fault_choice random_choose_fault(struct world *world, enum fault_use use, kind_set kinds);
 /* Print it for the focus, and end the line. With a duration of 0, the caller must end it. */
 void random_put_fault(struct world *world, const struct fault_form *form, uint64_t for_ms);
 

@@ -15,6 +15,7 @@ struct series {
     uint64_t long_outage_ms; /* the length of the next outage of a pivot; 0: a usual one */
     bool open; /* the last line is an `at` without an action, and without its line break */
     bool may_lose_leader; /* it would otherwise make up for what an interrupted server has lost */
+    bool has_workload;    /* of a service, and until the end */
     bool may_rush;        /* the workload may be sped up */
     bool may_linger;      /* it is cheap enough for an outage of many seconds, and had none */
     bool in_round;        /* an event must come soon, before the current round is over */
@@ -57,6 +58,8 @@ struct trigger {
     const struct event_kind *kind; /* NULL: there is none */
     enum event_actor actor;
     uint64_t slack_ms; /* it may come so much later than in the calibration */
+    bool at_call;      /* the fault must hit the call itself */
+    uint32_t nth;      /* 0: a random one */
 };
 /* `role` is a template. */
 void series_await_trigger(struct series *series, const char *role, const struct trigger *trigger,
@@ -85,6 +88,10 @@ void series_put_action(struct series *series, const char *words, uint64_t number
 
 /* The row may be NULL. Returns its kinds. */
 kind_set series_put_row(struct series *series, const struct random_row *row, uint64_t for_ms);
+
+/* One of the world's faults for this use. Returns its kind, which is `crash` for any crash, or 0. */
+kind_set series_put_fault(struct series *series, enum fault_use use, kind_set kinds,
+                          uint64_t for_ms);
 
 struct outage {
     kind_set kinds; /* 0: the world has no outages */
@@ -118,6 +125,8 @@ void series_put_aimed_episode(struct series *series, struct pair pair);
 
 /* ---- series_walk.c ---- */
 
+/* Can `trickle` replace the workload for a while? */
+bool series_can_trickle(const struct series *series);
 bool series_can_walk(const struct series *series);
 void series_begin_walk(struct series *series);
 void series_put_walk_episode(struct series *series);

@@ -3,7 +3,7 @@
 #include "base/bits.h"
 #include "sim/search/random/series.h"
 
-#define COMMAND_MS   10000u /* the default of timeout= */
+#define PATIENCE_MS  10000u /* for a command that a fault may be holding up */
 #define ROLLING_MOST 5u
 
 /* ---- common parts ---- */
@@ -14,6 +14,24 @@ static void await_actions(struct series *series, uint64_t limit_ms, uint64_t exp
     (void)random_put_if(series->world, 0, "within #ms await actions-done\n", &limit_ms);
     series->expected_ms += expected_ms;
     series->most_ms += limit_ms;
+}
+
+static uint64_t command_ms(const struct series *series)
+{
+    const struct random_operator op = random_operator_of(series->world);
+
+    return random_command_ms(&op);
+}
+
+/* The operator goes on only when the service works in its present state. */
+static void await_service(struct series *series)
+{
+    if (series->has_workload) {
+        series_await_survival(series);
+        series->expected_ms += series->failover_ms;
+    } else {
+        series_wait(series, series_draw_outage(series));
+    }
 }
 
 static struct span choose_node(struct world *world)
@@ -34,7 +52,7 @@ static void put_verb(struct series *series, const char *words, struct span targe
 {
     series->world->focus = target;
     series_wait(series, 0);
-    series_put_action(series, words, 0);
+    series_put_action(series, words, command_ms(series));
 }
 
 /* With the given odds, the target has failed, and the others have gone on without it. */
@@ -107,7 +125,7 @@ static void put_rolling(struct series *series, const struct program_command *act
     series_await_progress(series, 1, true);
     for (uint32_t i = 0; i < nodes && i < ROLLING_MOST; i++) {
         put_do(series, action, random_node(world, (first + i) % nodes));
-        await_actions(series, COMMAND_MS, 0);
+        await_actions(series, command_ms(series), 0);
         series_await_progress(series, 1, true);
     }
 }
@@ -125,7 +143,7 @@ static void put_named_episode(struct series *series)
         if (left == 1 && !series_one_in(series, 4)) {
             disturb(series, target);
         }
-        await_actions(series, COMMAND_MS, 0);
+        await_actions(series, PATIENCE_MS, 0);
     }
     let_return(series, outage, target);
     if (!series_one_in(series, 3)) {
@@ -140,13 +158,14 @@ static void put_replacement_episode(struct series *series, struct span target)
     struct world *world = series->world;
     const struct outage outage = let_fail(series, target, 3);
 
-    put_verb(series, "leave <focus>", target);
+    put_verb(series, "leave <focus> timeout=#ms", target);
     if (series_one_in(series, 3)) {
         disturb(series, target);
     }
-    await_actions(series, COMMAND_MS, 0);
+    await_actions(series, PATIENCE_MS, 0);
     let_return(series, outage, target);
-    series_await_progress(series, draws_between(&world->draws, 1, 3), false);
+    await_actions(series, command_ms(series), 0);
+    series_await_progress(series, draws_between(&world->draws, 1, 3), world->survives > 0);
     if (series_one_in(series, 3)) { /* the others must remember the change */
         world->focus = choose_node(world);
         series_wait(series, series_draw_moment(series));
@@ -155,7 +174,7 @@ static void put_replacement_episode(struct series *series, struct span target)
     if (series_one_in(series, 3)) {
         series_rush(series, draws_spread(&world->draws, 20, 79));
     }
-    put_verb(series, "join <focus>", target);
+    put_verb(series, "join <focus> timeout=#ms", target);
     if (series_one_in(series, 3)) {
         disturb(series, target);
     } else if (series_one_in(series, 2)) {
@@ -197,9 +216,29 @@ static void put_version_change(struct series *series, uint32_t server)
         series_await_recovery_step(series, PHASE_RESTART);
         (void)series_strike(series);
     }
-    await_actions(series, COMMAND_MS, 0);
+    await_actions(series, PATIENCE_MS, 0);
     let_return(series, outage, failed);
-    series_await_progress(series, 2, false);
+    await_service(series);
+}
+
+/* Servers of one version may form a majority, which hides that they cannot work with the others. So
+ * one of the larger group fails. */
+static void put_mixed_outage(struct series *series)
+{
+    struct world *world = series->world;
+    const uint64_t nodes = random_group_of(world, random_node(world, 0));
+    const uint64_t new = nodes & series->upgraded;
+    const uint64_t larger = 2 * bits_count(new) > bits_count(nodes) ? new : nodes & ~new;
+    struct outage outage;
+
+    if (world->survives == 0 || larger == nodes || !series->has_workload) {
+        return;
+    }
+    world->focus = world->names[__builtin_ctzll(random_some_of(world, larger, 1))];
+    series_wait(series, 0);
+    outage = series_begin_outage(series, true);
+    await_service(series);
+    let_return(series, outage, world->focus);
 }
 
 void series_put_upgrades(struct series *series, uint64_t percent)
@@ -210,6 +249,7 @@ void series_put_upgrades(struct series *series, uint64_t percent)
 
     while (100ull * bits_count(series->upgraded) < percent * bits_count(all)) {
         put_version_change(series, random_server_of(&op, all & ~series->upgraded));
+        put_mixed_outage(series);
     }
     may_return = series->upgraded & random_servers_with(&op, PART_ROLLBACK);
     if (may_return != 0 && series_one_in(series, 3)) {

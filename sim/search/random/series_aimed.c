@@ -1,7 +1,11 @@
 /* series_aimed.c - the episode that provokes one kind of event, and injects one fault at it. */
 #include "sim/search/random/series.h"
+#include "sim/service.h"
 
-#define EARLY_MS 150u /* a server has such an event after a restart, whatever it has missed */
+#define KEYS_MOST   31u /* of a generated workload */
+#define FIRST_CALLS 4u
+#define BRIEF_MS    10u
+#define EARLY_MS    150u /* a server has such an event after a restart, whatever it has missed */
 
 /* ---- provoking the event ---- */
 
@@ -15,7 +19,7 @@ static struct trigger choose_sighting(const struct event_kind *kind, enum event_
         *phase = order[i];
         for (enum event_actor actor = ACTOR_SUBJECT; actor <= ACTOR_OTHER; actor++) {
             if (kind->seen[*phase][actor].count > 0) {
-                return (struct trigger){kind, actor, 0};
+                return (struct trigger){kind, .actor = actor};
             }
         }
     }
@@ -51,7 +55,7 @@ static void provoke_return(struct series *series, const struct event_sighting *s
         series_await_progress(series, 1, false);
         series_rush(series, CALIBRATION_MISSED);
     }
-    series_wait(series, brief ? 10 : series->failover_ms / 2);
+    series_wait(series, brief ? BRIEF_MS : series->failover_ms / 2);
     series_end_outage(series, outage, span_text("all"));
 }
 
@@ -77,44 +81,100 @@ static struct outage provoke(struct series *series, const struct event_sighting 
 
 /* ---- the fault ---- */
 
-static void inject(struct series *series, enum pair_fault fault)
+/* A change is most at risk while the program waits for its sync, since all the writes that belong to
+ * it are unsynced then. The program has got there by the next line. Returns the
+ * duration of the fault. */
+static uint64_t inject(struct series *series, struct pair pair)
 {
-    static const struct random_row rows[PAIR_FAULTS] = {
-        [PAIR_KILL] = {BIT(CRASH), "crash <focus> for #ms"},
-        [PAIR_POWER] = {BIT(POWER), "crash <focus> [power|disk=lose-unsynced] for #ms"},
-        [PAIR_CUT] = {BIT(CUT), "cut <focus> <-> all for #ms"},
-        [PAIR_BREAK] = {BIT(BREAK), "break <focus> <-> everyone"},
-        [PAIR_PAUSE] = {BIT(PAUSE), "pause <focus> for #ms"},
-        [PAIR_STUCK] = {BIT(DISK_STUCK), "stuck <focus> for #ms"},
-        [PAIR_EIO] = {BIT(DISK_ERROR), "eio <focus> for #ms"},
-        [PAIR_FULL] = {BIT(DISK_FULL), "full <focus> for #ms"},
-        [PAIR_FAIL_FSYNC] = {BIT(SYNC_FAILS), "fail-fsync <focus> for #ms"},
-    };
-    static const struct random_row tear = {BIT(TEAR), "crash <focus> disk=tear for #ms"};
-    const bool tears =
-        fault == PAIR_POWER && random_has(series->world, BIT(TEAR)) && series_one_in(series, 2);
-    const bool needs_timeout = fault == PAIR_CUT || fault == PAIR_PAUSE || fault == PAIR_STUCK;
+    const bool power = pair.fault == PAIR_POWER;
+    const bool needs_timeout =
+        pair.fault == PAIR_CUT || pair.fault == PAIR_PAUSE || pair.fault == PAIR_STUCK;
     const uint64_t for_ms =
         needs_timeout ? series_draw_outage(series) : draws_spread(&series->world->draws, 8, 255);
 
-    (void)series_put_row(series, tears ? &tear : &rows[fault], for_ms);
-    series_wait(series, for_ms);
+    if (power && pair.event->class == EVENT_FILE && (pair.event->traits & EVENT_SYNCS) == 0 &&
+        series_one_in(series, 2)) {
+        series_wait(series, 0);
+    }
+    if (pair.fault == PAIR_SHORT) {
+        series_put_action(series, "full <focus> short for #ms", for_ms);
+    } else {
+        (void)series_put_fault(series, USE_PAIRED,
+                               kind_set_of(pair_fault_kind(pair.fault)) | (power ? BIT(TEAR) : 0),
+                               for_ms);
+    }
+    return for_ms;
 }
 
+static void trickle(struct series *series, const char *words, uint64_t count)
+{
+    series_wait(series, 0);
+    series_put_action(series, words, count);
+}
+
+/* A server that has mishandled an error still has the right data in memory, and later writes and
+ * snapshots repair its files. So it must recover from those files soon. */
+static void restart(struct series *series)
+{
+    series_wait(series, 0);
+    (void)series_put_fault(series, USE_PAIRED, KINDS_CRASH, BRIEF_MS);
+    series_wait(series, BRIEF_MS);
+}
+
+/* No other server hides what a single one has lost, so a client reads everything. */
+static void examine_single_server(struct series *series)
+{
+    trickle(series, "trickle writes=#", 1);
+    series_await_trickle(series);
+    restart(series);
+    trickle(series, "trickle reads=#",
+            series->world->guest->service->kind == SERVICE_KV ? KEYS_MOST : 1);
+    series_await_trickle(series);
+    series_rush(series, 1);
+}
+
+static void put_attempt(struct series *series, struct pair pair, const struct trigger *trigger,
+                        enum event_phase phase)
+{
+    const bool is_error = trigger->at_call && pair.fault != PAIR_STUCK;
+    const bool examines = is_error && series->world->servers == 1 && series_can_trickle(series);
+    struct outage outage = provoke(series, &pair.event->seen[phase][trigger->actor], phase);
+    uint64_t for_ms;
+
+    series->world->focus = span_text("Hit");
+    series_await_trigger(series, "all as <focus> ", trigger, phase);
+    for_ms = inject(series, pair);
+    if (examines) {
+        trickle(series, "trickle", 0);
+    }
+    series_wait(series, for_ms);
+    outage.kinds |= is_error ? BIT(CRASH) : 0; /* it may have exited */
+    series_end_outage(series, outage, span_text("all"));
+    if (examines) {
+        examine_single_server(series);
+    } else if (is_error && series_one_in(series, 2)) {
+        series_await_progress(series, 2, false);
+        restart(series);
+    }
+    series_await_progress(series, 2, false);
+}
+
+/* The first calls of a burst mostly come from different lines of code, for example for a header and
+ * its data. A single server restarts so cheaply that each of them gets its error. */
 void series_put_aimed_episode(struct series *series, struct pair pair)
 {
     enum event_phase phase;
     struct trigger trigger = choose_sighting(pair.event, &phase);
-    struct outage outage;
+    const struct event_sighting *seen = &pair.event->seen[phase][trigger.actor];
 
     if (trigger.kind == NULL) {
         return;
     }
-    outage = provoke(series, &pair.event->seen[phase][trigger.actor], phase);
-    series->world->focus = span_text("Hit");
-    series_await_trigger(series, "all as <focus> ", &trigger, phase);
-    inject(series, pair.fault);
-    outage.kinds |= pair.fault >= PAIR_EIO ? BIT(CRASH) : 0; /* it may have exited */
-    series_end_outage(series, outage, span_text("all"));
-    series_await_progress(series, 2, false);
+    trigger.at_call = kind_set_has(KINDS_DISK, pair_fault_kind(pair.fault));
+    put_attempt(series, pair, &trigger, phase);
+    if (pair.fault == PAIR_EIO && series->world->servers == 1 && seen->count >= 2 * seen->bursts) {
+        while (++trigger.nth <= FIRST_CALLS && trigger.nth <= seen->count / seen->bursts) {
+            put_attempt(series, pair, &trigger, phase);
+        }
+    }
 }

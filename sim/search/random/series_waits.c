@@ -3,6 +3,7 @@
 #include "sim/search/random/series.h"
 
 #include "base/strings.h"
+#include "sim/search/random/random_dense.h"
 
 #define ANY_CLASS    EVENT_CLASSES
 #define NTH_MAX      12u
@@ -113,7 +114,7 @@ static uint64_t weight_of(const struct trigger *trigger, const struct wish *wish
     const struct event_kind *kind = trigger->kind;
     const uint64_t weight = (uint64_t)wish->weights[trigger->actor] * (kind->of_service ? 8 : 1);
 
-    if (kind->seen[wish->phase][trigger->actor].count == 0) {
+    if (kind->seen[wish->phase][trigger->actor].count == 0 || (kind->traits & EVENT_CHANGES) == 0) {
         return 0;
     }
     if (trigger->actor == ACTOR_CLIENT) {
@@ -132,7 +133,7 @@ static struct trigger choose_of_class(struct world *world, const struct wish *wi
     uint64_t sum = 0;
 
     for (uint32_t i = 0; i < calibration->kind_count * ACTORS; i++) {
-        const struct trigger trigger = {&calibration->kinds[i / ACTORS], i % ACTORS, 0};
+        const struct trigger trigger = {&calibration->kinds[i / ACTORS], .actor = i % ACTORS};
         const uint64_t weight = trigger.kind->class == class ? weight_of(&trigger, wish) : 0;
 
         sum += weight;
@@ -181,6 +182,20 @@ static void await_telling(struct series *series)
     put_limit(series, 0, draws_spread(&series->world->draws, 1, 7));
 }
 
+/* A message that carries values has another size than in the calibration if the values do. */
+static void put_kind(struct world *world, const struct event_kind *kind)
+{
+    const char *size = strchr(kind->words, '(');
+
+    if ((kind->traits & EVENT_IS_LARGE) == 0 || size == NULL || !random_may_pad(world) ||
+        world->value_bytes == CALIBRATION_VALUE_BYTES) {
+        draws_put(world->out, kind->words);
+    } else {
+        bytes_raw(world->out, kind->words, (size_t)(size - kind->words));
+        draws_put(world->out, size + strcspn(size, ")") + 1);
+    }
+}
+
 /* A later occurrence is chosen only if it does not take much longer. */
 void series_await_trigger(struct series *series, const char *role, const struct trigger *trigger,
                           enum event_phase phase)
@@ -196,17 +211,20 @@ void series_await_trigger(struct series *series, const char *role, const struct 
     most = most < seen->count ? most : seen->count;
     most = series->in_round && most > NTH_IN_ROUND ? NTH_IN_ROUND : most;
     nth = draws_spread(&world->draws, 1, most < NTH_MAX ? most : NTH_MAX);
-    if (phase == PHASE_STEADY && (seen->count < RARE_COUNT || series_one_in(series, 3))) {
-        series_rush(series, seen->count < RARE_COUNT ? draws_between(&world->draws, 15, 40) : 5);
+    nth = trigger->nth > 0 ? trigger->nth : nth;
+    if (phase == PHASE_STEADY && (seen->bursts < RARE_COUNT || series_one_in(series, 3))) {
+        series_rush(series, seen->bursts < RARE_COUNT ? draws_between(&world->draws, 15, 40) : 5);
     }
     series_end_line(series);
-    random_put(world, trigger->kind->class == EVENT_LINE ? "on " : "[on|before] ");
+    random_put(world, trigger->kind->class == EVENT_LINE ? "on "
+                      : trigger->at_call                 ? "before "
+                                                         : "[on|before] ");
     random_put(world, role);
-    draws_put(world->out, trigger->kind->words);
+    put_kind(world, trigger->kind);
     series->at_file = trigger->kind->class == EVENT_FILE;
     put_limit(series,
-              (phase == PHASE_STEADY ? gap_ms * 2 / 3 : seen->first_ms) + (nth - 1) * gap_ms +
-                  trigger->slack_ms,
+              (phase == PHASE_STEADY ? period_ms / seen->bursts * 2 / 3 : seen->first_ms) +
+                  (nth - 1) * gap_ms + trigger->slack_ms,
               nth);
 }
 

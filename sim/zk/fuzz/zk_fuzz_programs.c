@@ -77,7 +77,7 @@ void fuzz_write_actions(void *context)
     char rooms[64][4];
     struct span names[ARRAY_COUNT(rooms)];
     struct random_operator op = {programs_of(&fuzz->ask->traits), &fuzz->draws, fuzz->out, names,
-                                 0};
+                                 .servers = 0};
 
     for (; op.servers < fuzz_servers(fuzz) && op.servers < ARRAY_COUNT(names); op.servers++) {
         struct text name;

@@ -8,12 +8,12 @@ def call(host: str, request: driver.Message, timeout: float) -> driver.Message:
     key = request['key']
     if request['type'] == 'read':
         [value] = store.execute(host, timeout, ['get', key])
-        return {'type': 'read_ok', 'value': value}
+        return {'type': 'read_ok', 'value': int(value or 0)}
     if request['type'] == 'write':
-        store.execute(host, timeout, ['put', key, request['value']])
+        store.execute(host, timeout, ['put', key, driver.pad(request['value'], request)])
         return {'type': 'write_ok'}
-    expected = request['from'] or None  # the type is 'cas': an atomic compare-and-set
-    [found] = store.execute(host, timeout, ['swap', key, expected, request['to']])
+    expected = driver.pad(request['from'], request) if request['from'] else None  # the type is 'cas': an atomic compare-and-set
+    [found] = store.execute(host, timeout, ['swap', key, expected, driver.pad(request['to'], request)])
     return {'type': 'cas_ok'} if found == expected else {'type': 'error', 'code': driver.MISMATCH}
 
 

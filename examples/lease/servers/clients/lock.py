@@ -7,7 +7,7 @@ import store
 
 def call(host: str, request: driver.Message, timeout: float) -> driver.Message:
     """An acquire does not wait, and returns whether this client holds the lock. A release returns whether it did."""
-    client = socket.gethostname()
+    client = driver.pad(socket.gethostname(), request)
     if request['type'] == 'acquire':
         [holder] = store.execute(host, timeout, ['swap', request['key'], None, client])
         return {'type': 'acquire_ok', 'value': holder in (None, client)}
