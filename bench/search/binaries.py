@@ -73,6 +73,7 @@ class Binaries:
         """Returns the file for --programs, which starts the servers with or without the bug."""
         system, template = bug.system, bug.scenario.with_suffix(".programs")
         text = template.read_text()
+        text = text.replace(" none\n", f" {bug.option}\n") if buggy and bug.option else text
         if bug.releases:
             files = [self.released_server(template.parent, system, bug.releases, buggy), template.parent / "client.py"]
         elif system == "raft":
@@ -81,7 +82,8 @@ class Binaries:
             files = [self.cometbft(bug.edits if buggy else ()), COMETBFT / "node.sh"]
         elif system == "pbft":
             files = [self.c_program("pbft_server", "pbft_server", "examples/libguest_pbft.a", "libbase.a")]
-            text = text.replace(" none\n", f" {bug.option}\n") if buggy else text
+        elif system == "store":
+            files = [self.c_program("store", "store"), HERE / "held-out/systems/client.py"]
         else:
             libraries = [f"lib{name}.a" for name in ("client", "kerberos", "protocol", "tree", "base")]
             files = [self.terrarium_server(bug.patch if buggy else ""),

@@ -1,4 +1,5 @@
 """The bugs of the benchmark."""
+import re
 import tomllib
 from dataclasses import dataclass
 from pathlib import Path
@@ -8,7 +9,10 @@ ROOT = HERE.parent.parent
 HALVES = ("tuning", "held-out")
 BFT = "bft"  # a further set, whose bugs have an argument instead of a witness
 BFT_SYSTEMS = ("cometbft", "pbft")
-SYSTEMS = ("raft", "terrarium", *BFT_SYSTEMS)
+STORE = "store"  # a system and its set, which has a mutant for each checked call and each sync
+# The next call reports the first two errors. A synced file needs no close, and an old log is never read.
+HARMLESS = ("snapshot-create-result", "log-create-result", "snapshot-close-result", "log-remove-result")
+SYSTEMS = ("raft", "terrarium", STORE, *BFT_SYSTEMS)
 
 
 class BenchmarkError(Exception):
@@ -44,11 +48,12 @@ class Bug:
     half: str
     system: str
     category: str
-    edits: tuple[Edit, ...]  # for the systems raft and cometbft
-    patch: str  # for the system terrarium
-    option: str  # for the system pbft
-    releases: Releases | None  # for a published bug
-    omit: tuple[str, ...]  # the kinds of faults that would show other bugs of these releases
+    edits: tuple[Edit, ...] = ()  # for the systems raft and cometbft
+    patch: str = ""  # for the system terrarium
+    option: str = ""  # for the systems pbft and store
+    releases: Releases | None = None  # for a published bug
+    omit: tuple[str, ...] = ()  # the kinds of faults that its fixed release does not survive
+    symptom: str = ""  # a regular expression for the report and the timeline of a world that shows it
 
     @property
     def scenario(self) -> Path:
@@ -70,8 +75,14 @@ def read_bug(path: Path) -> Bug:
     edits = tuple(Edit(**edit) for edit in entries.get("edit", []))
     releases = Releases(**entries["releases"]) if "releases" in entries else None
     return Bug(path.stem, path.parent.name, entries["system"], entries["category"], edits, entries.get("patch", ""),
-               entries.get("option", ""), releases, tuple(entries.get("omit", [])))
+               entries.get("option", ""), releases, tuple(entries.get("omit", [])), entries.get("symptom", ""))
+
+
+def store_mutants() -> list[Bug]:
+    names = re.findall(r'"([a-z-]+-(?:result|sync))"', (HERE / "systems/store.c").read_text())
+    return [Bug(name, STORE, STORE, "harmless" if name in HARMLESS else "harmful", option=name) for name in names]
 
 
 def all_bugs() -> list[Bug]:
-    return [read_bug(path) for half in (*HALVES, BFT) for path in sorted((HERE / half).glob("*.toml"))]
+    files = [path for half in (*HALVES, BFT) for path in sorted((HERE / half).glob("*.toml"))]
+    return [read_bug(path) for path in files] + store_mutants()

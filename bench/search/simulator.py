@@ -9,9 +9,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from budget import run_limited
-from catalogue import BFT_SYSTEMS, BenchmarkError, Bug
+from catalogue import BFT_SYSTEMS, STORE, BenchmarkError, Bug
 
 SEEDS_MAX = 1_000_000  # a range of seeds turns off the wall-clock budget of `sim fuzz`
+CALIBRATION_SEED = 10 ** 15 + 1
 SURVIVES = ["--with", "survives=1"]
 BYZANTINE = ["--profile", "byzantine"]
 HOLDS, VIOLATED, NO_PROGRESS, UNDECIDED = 0, 1, 3, 5
@@ -63,19 +64,19 @@ class Simulator:
 
     def fuzz_command(self, bug: Bug, programs: Path) -> list[str]:
         options = []
-        if not bug.releases:  # the scenario of a published bug has all its options
+        if not bug.releases and bug.system != STORE:  # the other scenarios have all their options
             options = BYZANTINE if bug.system in BFT_SYSTEMS else self.survives
         return [self.path, "sim", "fuzz", str(bug.scenario), "--programs", str(programs), *options,
                 *also_omit(self.fuzz_arguments, bug.omit)]
 
     def fuzz(self, bug: Bug, programs: Path, seeds: range, findings: int,
-             limit: float = math.inf) -> tuple[list[World], float]:
+             limit: float = math.inf, cache: str = "") -> tuple[list[World], float]:
         """Runs worlds for at most `limit` CPU seconds. Returns them, and the CPU seconds used."""
         options = ["--json", "--plain", "--jobs", "1", "--findings", str(findings),
                    "--seeds", f"{seeds[0]}..{seeds[-1]}"]
-        with tempfile.TemporaryDirectory() as cache:  # each search pays for its calibration
-            outcome = run_limited(["env", f"XDG_CACHE_HOME={cache}", *self.fuzz_command(bug, programs), *options],
-                                  limit)
+        with tempfile.TemporaryDirectory() as empty:
+            command = ["env", f"XDG_CACHE_HOME={cache or empty}", *self.fuzz_command(bug, programs), *options]
+            outcome = run_limited(command, limit)
         worlds = parse_worlds(outcome.output)
         if outcome.exit_code is not None and not worlds:
             raise BenchmarkError(f"sim fuzz ran no world, and exited with {outcome.exit_code}:\n{outcome.errors}")
@@ -85,6 +86,11 @@ class Simulator:
         command = [self.path, "sim", "run", str(scenario), "--quiet", "--programs", str(programs), *options]
         return subprocess.run(command, capture_output=True).returncode
 
+    def shows_symptom(self, bug: Bug, scenario: Path, programs: Path, *options: str) -> bool:
+        command = [self.path, "sim", "run", str(scenario), "--programs", str(programs), "--trace", "messages", *options]
+        return not bug.symptom or bool(re.search(bug.symptom, subprocess.run(
+            command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace").stdout))
+
     def needs_bug(self, bug: Bug, world: World, buggy: Path, unchanged: Path) -> bool:
         """The world is printed with the buggy servers, because the generator may adapt it to their behaviour."""
         command = self.fuzz_command(bug, buggy) + ["--print", "--seeds", f"{world.seed}..{world.seed}"]
@@ -92,20 +98,25 @@ class Simulator:
             printed = subprocess.run(command, stdout=file, stderr=subprocess.PIPE, text=True)
             if printed.returncode != 0:
                 raise BenchmarkError(f"sim fuzz cannot print seed {world.seed}:\n{printed.stderr}")
-            return self.run(Path(file.name), unchanged, "--seed", str(world.seed)) == HOLDS
+            seed = "--seed", str(world.seed)
+            return self.shows_symptom(bug, Path(file.name), buggy, *seed) and \
+                self.run(Path(file.name), unchanged, *seed) == HOLDS
 
     def search(self, bug: Bug, buggy: Path, unchanged: Path, seed: int, limit: float) -> Search:
         """Searches from this seed until a finding needs the bug, or `limit` CPU seconds are used."""
         search = Search()
-        while search.detection is None and search.cpu_seconds < limit:
-            first = seed + search.worlds
-            worlds, used = self.fuzz(bug, buggy, range(first, first + SEEDS_MAX), 1, limit - search.cpu_seconds)
-            search.cpu_seconds += used
-            for world in worlds:
-                search.worlds += 1
-                if world.exit_code in (VIOLATED, NO_PROGRESS) and self.needs_bug(bug, world, buggy, unchanged):
-                    search.detection = world
-                    break
-                if world.exit_code not in (HOLDS, UNDECIDED):
-                    search.uncounted.append(world)
+        with tempfile.TemporaryDirectory() as cache:  # each search pays for its calibration
+            while search.detection is None and search.cpu_seconds < limit:
+                repeated = [world for world in search.uncounted if world.seed >= CALIBRATION_SEED]
+                seeds = range(seed, seed + SEEDS_MAX)
+                worlds, used = self.fuzz(bug, buggy, seeds, 1 + len(repeated), limit - search.cpu_seconds, cache)
+                search.cpu_seconds += used
+                seed += sum(world.seed in seeds for world in worlds)
+                for world in (world for world in worlds if world not in repeated):
+                    search.worlds += 1
+                    if world.exit_code in (VIOLATED, NO_PROGRESS) and self.needs_bug(bug, world, buggy, unchanged):
+                        search.detection = world
+                        break
+                    if world.exit_code not in (HOLDS, UNDECIDED):
+                        search.uncounted.append(world)
         return search

@@ -15,12 +15,12 @@ import simulator  # noqa: E402
 class Runner(unittest.TestCase):
     def test_each_bug_has_its_files(self):
         bugs = catalogue.all_bugs()
-        self.assertEqual({bug.half for bug in bugs}, {*catalogue.HALVES, catalogue.BFT})
+        self.assertEqual({bug.half for bug in bugs}, {*catalogue.HALVES, catalogue.BFT, catalogue.STORE})
         for bug in bugs:
             with self.subTest(bug.name):
                 self.assertTrue(bug.scenario.exists())
                 self.assertTrue(bug.scenario.with_suffix(".programs").exists())
-                self.assertEqual(bug.witness.exists(), bug.half != catalogue.BFT)
+                self.assertEqual(bug.witness.exists(), bug.half in catalogue.HALVES)
 
     def test_omitted_kinds_are_joined(self):
         self.assertEqual(simulator.also_omit(["--omit", "a", "--probes"], ("b", "c")), ["--probes", "--omit", "b,c,a"])
