@@ -97,6 +97,7 @@ terrarium_test(guests.porcupine libraries 30 COMMAND tests/wide/porcupine/run.sh
 terrarium_test(guests.etcd_raft libraries 150 COMMAND tests/wide/etcd_raft.sh build/terrarium)
 terrarium_test(guests.dbft libraries 60 COMMAND tests/wide/dbft.sh build/terrarium)
 terrarium_test(guests.malachite libraries 120 ${cargo} tests/wide/malachite.sh build/terrarium)
+terrarium_test(guests.equivocation simulation 7 COMMAND tests/cli/equivocation.sh build/terrarium .)
 terrarium_test(guests.pbft libraries 30 COMMAND tests/wide/pbft.sh build/terrarium .)
 terrarium_test(mutants.explore libraries 30 COMMAND tests/wide/explore.sh build/terrarium)
 
@@ -164,6 +165,8 @@ programs_test(inside.languages programs 30 inside.py in_go in_java rust_frames)
 programs_test(verdicts simulation 30 designs.py)
 programs_test(dense simulation 30 dense.py)
 programs_test(aimed simulation 15 aimed.py)
+programs_test(blind_spots simulation 20 blind_spots.py)
+programs_test(recipes programs 40 recipes.py)
 programs_test(actions simulation 15 actions.py named spared_host input_of_servers membership uncertain_removal checks_of_a_service
               upgrades mistakes random_worlds)
 programs_test(actions.zookeeper simulation 10 actions.py zookeeper NEEDS build.release.31ca6d44)
