@@ -139,7 +139,8 @@ static void give_up(struct run *run, struct member *member)
     text_format(&why, "%s has not joined within the recovery time, because its .%s still fails: %s",
                 run_process_name(run, join->target), member->standing == JOINING ? "join" : "leave",
                 join->result);
-    if (guest_has_watchdog(run->face)) {
+    /* A cluster may refuse a removal, and the server is still a member then. */
+    if (guest_has_watchdog(run->face) && member->standing == JOINING) {
         guest_fail_by(run->face, OUTPUT_HANG_CHECK, join->target, "a server cannot join",
                       span_text(room));
     } else {
