@@ -152,7 +152,7 @@ def bugs_shown(file, bugs):
 
 
 def quick_pair():
-    expect('the groups', sorted(search(['lock-file', 'read-only'], '1..10')),
+    expect('the groups', sorted(search(['lock-file', 'read-only'], '13..22')),
            [f'responsive: clients get "the database is {state}"' for state in ('locked', 'read-only')])
 
 

@@ -81,9 +81,19 @@ static struct outage provoke(struct series *series, const struct event_sighting 
 
 /* ---- the fault ---- */
 
-/* A change is most at risk while the program waits for its sync, since all the writes that belong to
- * it are unsynced then. The program has got there by the next line. Returns the
- * duration of the fault. */
+static bool ever_syncs(const struct calibration *calibration)
+{
+    for (uint32_t i = 0; i < calibration->kind_count; i++) {
+        if ((calibration->kinds[i].traits & EVENT_SYNCS) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A change is most at risk while the program waits for its sync, since all the writes that belong
+ * to it are unsynced then. The program has got there by the next line. Returns the duration of the
+ * fault. */
 static uint64_t inject(struct series *series, struct pair pair)
 {
     const bool power = pair.fault == PAIR_POWER;
@@ -93,7 +103,7 @@ static uint64_t inject(struct series *series, struct pair pair)
         needs_timeout ? series_draw_outage(series) : draws_spread(&series->world->draws, 8, 255);
 
     if (power && pair.event->class == EVENT_FILE && (pair.event->traits & EVENT_SYNCS) == 0 &&
-        series_one_in(series, 2)) {
+        ever_syncs(series->world->ask->calibration) && series_one_in(series, 2)) {
         series_wait(series, 0);
     }
     if (pair.fault == PAIR_SHORT) {
