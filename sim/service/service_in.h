@@ -139,6 +139,7 @@ struct service_client {
     uint64_t program_asked_us;
 
     uint64_t maybe_held;  /* a bit for each lock of the workload */
+    bool add_failed;      /* its last add has not succeeded */
     uint32_t verify_step; /* the number of its final operations that have succeeded */
     bool verify_placed;   /* `verify spread` has chosen its server */
     bool verify_waits;    /* one of them is under way */
@@ -178,7 +179,7 @@ struct service_workload {
 };
 
 struct service_verify {
-    bool begun, spread;
+    bool begun, spread, retry;
     bool awaited;                      /* a line has tested `verified` */
     char (*keys)[SERVICE_KEY_MAX + 1]; /* those that were used or queued before it began */
     uint32_t key_count;

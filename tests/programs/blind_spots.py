@@ -121,7 +121,8 @@ def shares_of_worlds():
 
 def unpadded_values():
     for programs, warns in (plain_store(), True), (logging_store(), False):
-        output = fuzz(programs, 'nodes=1 service=kv\nworkload clients=1 bytes=9000\nrun 1s', '--profile', 'quiet', '--seeds', 1)
+        output = fuzz(programs, 'nodes=1 service=kv\nworkload clients=1 bytes=9000\nrun 1s',
+                      '--profile', 'quiet', '--seeds', 1)
         expect('the verdict', bool(re.search('PASSED.*large values were not tested', output)), warns)
 
 
@@ -132,6 +133,27 @@ def failing_key():
                                     f'workload clients=1 keys=3 from=1s\nat 0s c1 put k1 1\nat 5s {verb}\n'
                                     'within 30s expect verified\nat +0s end\n')
         sim('run', 'test.scn', '--program', 'node=sleep 99', '--program', f'client={PYTHON} client.py {key}', code=code)
+
+
+def failing_adds():
+    """The final operations of an eventually consistent set are only reads, unless an add has failed."""
+    Path('client.py').write_text('''import json, sys, time
+values, start = [], time.time()
+for line in sys.stdin:
+    body = json.loads(line)['body']
+    reply = {'type': body['type'] + '_ok', 'value': values}
+    if body['type'] == 'add' and 2 < time.time() - start < int(sys.argv[1]):
+        reply = {'type': 'error', 'code': 11}
+    elif body['type'] == 'add':
+        values.append(body['element'])
+    print(json.dumps({'body': {'in_reply_to': body['msg_id'], **reply}}), flush=True)
+''')
+    for until, verb, code in (99, 'verify', 0), (7, 'verify retry', 0), (99, 'verify retry', 1):
+        Path('test.scn').write_text('cluster programs nodes=2 service=g-set recovery=9s\nalways expect responsive\n'
+                                    f'workload clients=1\nat 4s {verb}\nwithin 30s expect verified\nat +0s end\n')
+        output = sim('run', 'test.scn', '--program', 'node=sleep 99',
+                     '--program', f'client={PYTHON} client.py {until}', code=code)
+        expect(f'an undecided check after {verb}', 'still not served' in output, verb == 'verify')
 
 
 def members():
@@ -167,5 +189,5 @@ for line in sys.stdin:
     expect_text('the finding', output, 'responsive: .*the versions are mixed')
 
 
-main([single_errors, ignored_error, pairs_need_effects, shares_of_worlds, unpadded_values, failing_key, members,
-      mixed_versions])
+main([single_errors, ignored_error, pairs_need_effects, shares_of_worlds, unpadded_values, failing_key, failing_adds,
+      members, mixed_versions])
