@@ -126,7 +126,7 @@ add_subdirectory(cli)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   foreach(folder cli/bench cli/server cli/shell cli/sim cli/sim/* sim/campaign sim/cmd sim/load sim/report sim/report/plot
           cli/testserver sim/inspect sim/programs/kernel sim/programs/kernel/proc sim/programs/tracer sim/runner/review
-          sim/search/explore sim/search/likely sim/search/nearby sim/search/shrink)
+          sim/cluster sim/search/explore sim/search/likely sim/search/nearby sim/search/shrink)
     file(GLOB sources ${folder}/*.c)
     list(FILTER sources EXCLUDE REGEX "/server(_audit|_debug|_log)?\\.c$") # these may run for each request
     list(FILTER sources EXCLUDE REGEX "/kernel/(crashes|mappings|output)\\.c$") # and these for each byte

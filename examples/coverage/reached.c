@@ -1,5 +1,5 @@
-/* reached.c - prints each basic block of a program once, for unreached.py. Link it with -no-pie, and
- * compile only the other files with -fsanitize-coverage=trace-pc. */
+/* reached.c - prints each basic block of a program once, for unreached.py. Link it with -no-pie,
+ * and compile only the other files with -fsanitize-coverage=trace-pc. */
 #include <errno.h>
 #include <stdbool.h>
 #include <stdint.h>

@@ -92,7 +92,7 @@ void event_words_put_file(struct span name, struct text *words)
     }
 }
 
-/* A word that a person has chosen has no digit, and at most one capital letter after a small one. */
+/* A word chosen by a person has no digit, and at most one capital letter after a small one. */
 static bool looks_random(const char *part, size_t len)
 {
     uint32_t signs = 0;

@@ -89,7 +89,7 @@ void series_put_action(struct series *series, const char *words, uint64_t number
 /* The row may be NULL. Returns its kinds. */
 kind_set series_put_row(struct series *series, const struct random_row *row, uint64_t for_ms);
 
-/* One of the world's faults for this use. Returns its kind, which is `crash` for any crash, or 0. */
+/* One of the world's faults for this use. Returns its kind (`crash` for any crash), or 0. */
 kind_set series_put_fault(struct series *series, enum fault_use use, kind_set kinds,
                           uint64_t for_ms);
 

@@ -12,7 +12,8 @@ def call(host: str, request: driver.Message, timeout: float) -> driver.Message:
     if request['type'] == 'write':
         store.execute(host, timeout, ['put', key, driver.pad(request['value'], request)])
         return {'type': 'write_ok'}
-    expected = driver.pad(request['from'], request) if request['from'] else None  # the type is 'cas': an atomic compare-and-set
+    # The type is 'cas': an atomic compare-and-set.
+    expected = driver.pad(request['from'], request) if request['from'] else None
     [found] = store.execute(host, timeout, ['swap', key, expected, driver.pad(request['to'], request)])
     return {'type': 'cas_ok'} if found == expected else {'type': 'error', 'code': driver.MISMATCH}
 
