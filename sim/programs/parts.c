@@ -2,8 +2,9 @@
 
 #define INIT_MARK PARTS_DATA "/.initialised"
 
-const char *const part_words[PART_ACTION + 1] = {"file",  "file", "init", "form",     "prepare",
-                                                 "leave", "join", "next", "rollback", "action"};
+const char *const part_words[PART_ACTION + 1] = {"file",    "file",     "init",  "form",
+                                                 "prepare", "tests",    "leave", "join",
+                                                 "next",    "rollback", "action"};
 
 bool parts_have_steps(const struct programs *programs)
 {
@@ -57,6 +58,11 @@ bool parts_have_step(const struct parts_owner *owner, enum part_kind kind)
 {
     return first_part(owner, kind) != NULL ||
            (kind == PART_INIT && first_part(owner, PART_DATA) != NULL);
+}
+
+const struct program_command *parts_find_tests(const struct parts_owner *owner)
+{
+    return first_part(owner, PART_TESTS);
 }
 
 /* ---- the script ---- */

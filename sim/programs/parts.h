@@ -25,6 +25,7 @@ enum part_kind {
     PART_INIT,
     PART_FORM,
     PART_PREPARE,
+    PART_TESTS, /* the words of its command are a folder, and then the paths of its test commands */
     PART_LEAVE, /* from here on, they are for an operator: see actions.h */
     PART_JOIN,
     PART_NEXT,
@@ -49,6 +50,8 @@ struct parts_owner {
 bool parts_have_steps(const struct programs *programs);
 /* Does the process run this step, or for PART_PREPARE run it or wait for it? */
 bool parts_have_step(const struct parts_owner *owner, enum part_kind kind);
+/* Its entry `tests`; NULL if it has none. */
+const struct program_command *parts_find_tests(const struct parts_owner *owner);
 /* The command that runs the parts and then `command`, which is returned if there are none. Its
  * placeholders are not filled in yet. NULL when out of memory. */
 const struct program_command *parts_wrap(struct mem *mem, const struct program_command *command,

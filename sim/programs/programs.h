@@ -46,10 +46,16 @@ struct program_stalls {
     uint64_t rate_ppm; /* 0: it is off */
     uint64_t least_us, most_us;
 };
+/* A further process on a running host, as `docker exec` starts one. */
+struct program_task {
+    const char *folder, *path; /* its working directory, and its executable */
+    const char *const *words;
+};
 struct program_setup {
     const struct programs *programs;
     const char *path;
     char *const *words, *const *environment;
+    const char *tests;    /* the folder of its test templates, or NULL */
     bool prints_messages; /* its standard output is not a log */
     bool has_pipes;       /* its outputs are pipes instead of terminals */
     /* The folder of each enum file_dir, with a slash at the end; NULL if the program has none. */
@@ -123,6 +129,8 @@ uint32_t programs_add(struct guest_run *run, const char *name, const struct prog
 #define PROGRAM_ASK_DIAL   0x7072000000000003u /* a port, as text: open the probe */
 #define PROGRAM_ASK_PROBE  0x7072000000000004u /* bytes, both ways; empty: the probe is closed */
 #define PROGRAM_ASK_WAKE   0x7072000000000005u /* nothing: a fault has ended */
+#define PROGRAM_ASK_TASK   0x7072000000000006u /* the number of a task, as text: start it */
+#define PROGRAM_ASK_KILL   0x7072000000000007u /* the same: kill all its processes */
 /* The code of FX_HALT is the exit code, or this plus the number of a fatal signal. */
 #define PROGRAM_SIGNALLED 256u
 /* "exit code 1", or "signal 6 (SIGABRT)" */
@@ -138,6 +146,10 @@ enum program_crash {
     CRASH_ABORT, /* or a panic; either may be deliberate */
     CRASH_MEMORY /* or anything else that no program does on purpose */
 };
+/* FX_TRACE: the first process of a task has ended. It also has CRASH_KIND and CRASH_CODE, and the
+ * same bytes. */
+#define PROGRAM_TRACE_TASK_END 0x7461736bu
+#define TRACE_TASK             c /* there, and in SIM_TRACE_OUTPUT: the number of the task, or 0 */
 /* FX_TRACE: its bytes are a line that the program has written to its file for assertions. */
 #define PROGRAM_TRACE_ASSERTION     0x61737274u
 #define PROGRAM_ASSERTIONS_VARIABLE "ANTITHESIS_SDK_LOCAL_OUTPUT="

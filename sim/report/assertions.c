@@ -1,30 +1,79 @@
 #include "sim/report/assertions.h"
 
+#include "command/command.h"
 #include "sim/report/evidence.h"
 #include "sim/runner/story.h"
 
-static uint32_t count_hit(const struct assertions *all)
-{
-    uint32_t count = 0;
+#define UNMET_SHOWN_MAX 20u
 
-    for (uint32_t i = 0; i < all->count; i++) {
-        count += all->at[i].hit ? 1 : 0;
+struct tally {
+    uint32_t all, hit;
+};
+
+static struct tally count(const struct assertions *all, bool commands)
+{
+    struct tally tally = {0};
+
+    for (uint32_t i = 0; all != NULL && i < all->count; i++) {
+        tally.all += all->at[i].is_command == commands;
+        tally.hit += all->at[i].is_command == commands && all->at[i].hit;
     }
-    return count;
+    return tally;
+}
+
+void cli_commands_print(FILE *out, const struct assertions *all, const struct evidence *evidence)
+{
+    const struct tally commands = count(all, true);
+
+    if (commands.all > 0) {
+        fprintf(out,
+                "test commands: %u of %u have succeeded; %llu of their %llu executions met a "
+                "fault\n",
+                commands.hit, commands.all,
+                (unsigned long long)evidence_all(evidence, EVIDENCE_FAULTED),
+                (unsigned long long)evidence_all(evidence, EVIDENCE_COMMANDS));
+    }
+}
+
+bool cli_complain_unmet(const char *file, const struct assertions *all, bool strict)
+{
+    uint32_t unmet = 0;
+
+    for (uint32_t i = 0; all->required && i < all->count; i++) {
+        char room[2 * RUN_STORY_TEXT_BYTES];
+        struct text why;
+
+        if (all->at[i].awaited && unmet++ < UNMET_SHOWN_MAX) {
+            text_init(&why, room, sizeof(room));
+            assertions_put_unmet(all, i, &why);
+            fprintf(cli_message(), "%s: %s%s\n", file, strict ? "" : "warning: ", room);
+        }
+    }
+    if (unmet > 0) {
+        fprintf(cli_message(),
+                "%s: note: %u command%s or assertion%s in all; run more worlds, or end the "
+                "`tests` line with `optional`\n",
+                file, unmet, cli_plural(unmet), cli_plural(unmet));
+    }
+    return unmet > 0;
 }
 
 void cli_assertions_print(FILE *out, const struct assertions *all)
 {
+    const struct tally tally = count(all, false);
     uint32_t unnamed = 0;
 
-    if (all == NULL || all->count == 0) {
+    if (tally.all == 0) {
         return;
     }
-    fprintf(out, "assertions: %u hit, of the %s%u that the programs have reported\n",
-            count_hit(all), all->full ? "first " : "", all->count);
+    fprintf(out, "assertions: %u hit, of the %s%u that the programs have reported\n", tally.hit,
+            all->full ? "first " : "", tally.all);
     for (uint32_t i = 0; i < all->count; i++) {
         const char *text = all->texts + all->at[i].text_at;
 
+        if (all->at[i].is_command) {
+            continue;
+        }
         if (all->at[i].awaited && text[0] != 0) {
             fprintf(out, "  never held: %s\n", text);
         }
@@ -41,13 +90,15 @@ void cli_assertions_json(struct json *json, const struct assertions *all)
         return;
     }
     json_put_map(json, "assertions");
-    json_put_u64(json, "hit", count_hit(all));
+    json_put_u64(json, "hit", count(all, false).hit);
     json_put_flag(json, "incomplete", all->full);
+    json_put_flag(json, "required", all->required);
     json_put_list(json, "reported");
     for (uint32_t i = 0; i < all->count; i++) {
         json_put_map(json, NULL);
         json_put_hex(json, "id", all->at[i].id, 16);
         json_put_bool(json, "hit", all->at[i].hit);
+        json_put_flag(json, "command", all->at[i].is_command);
         if (all->at[i].awaited) {
             json_put_bool(json, "never_held", true);
             json_put_str(json, "text", all->texts + all->at[i].text_at);
@@ -65,10 +116,12 @@ void cli_assertions_read(const struct json_value *object, struct assertions *all
     struct json_value item;
 
     all->full = json_is_true(object, "incomplete");
+    all->required = json_is_true(object, "required");
     json_open(&in, &list);
     while (json_next_item(&in, &item)) {
         struct assertion one = {.hit = json_is_true(&item, "hit"),
-                                .awaited = json_is_true(&item, "never_held")};
+                                .awaited = json_is_true(&item, "never_held"),
+                                .is_command = json_is_true(&item, "command")};
         char text[RUN_STORY_TEXT_BYTES];
 
         (void)text_parse_hex(json_member(&item, "id").text, &one.id);

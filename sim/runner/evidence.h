@@ -28,6 +28,8 @@
     X(SURVIVED, "survived")         /* runs in which survives= was tested */                     \
     X(PADDED, "padded")             /* acknowledged writes with large values */                  \
     X(UNPADDED, "unpadded")         /* those whose client sent far fewer bytes than asked */     \
+    X(COMMANDS, "commands")         /* of test templates, which have ended */                    \
+    X(FAULTED, "faulted")           /* of those, drivers and the like that ran during a fault */ \
     X(OPERATIONS, "operations")     /* begun */                                                  \
     X(ACKNOWLEDGED, "acknowledged") /* operations */                                             \
     X(OBSERVED, "observed")         /* trace events and messages that the guest's checks saw */  \

@@ -132,6 +132,16 @@ bool run_acting_repeats(const struct run *run)
     return line != NULL && (line->kind == SCN_EVERY || line->kind == SCN_WHENEVER);
 }
 
+bool run_shelters(const struct run *run, uint32_t process, const struct scn_verb *fault)
+{
+    const bool kills =
+        fault->fault == SCN_CRASH || fault->fault == SCN_STOP || fault->fault == SCN_RESTART;
+
+    return run->processes[process].sheltered &&
+           (kills || (fault->purpose == SCN_BREAKS &&
+                      (fault->area == SCN_AREA_DISK || fault->area == SCN_AREA_FILES)));
+}
+
 bool run_disturbs(const struct scn_action *action)
 {
     return action->fault != NULL

@@ -31,6 +31,7 @@ struct run_process {
     bool stopped;          /* for good, so scheduled restarts are ignored */
     bool away;             /* see guest_is_away */
     bool stopping;         /* an operator waits for its exit */
+    bool sheltered;        /* see run_shelters */
     bool born;             /* of a twin: it has got its files */
     bool stalling;         /* by the fault `stall-threads` */
     bool disk_back;        /* restore the base settings of its disk when it crashes */
@@ -139,6 +140,9 @@ const struct scn_line *run_acting_head(const struct run *run);
 bool run_acting_repeats(const struct run *run);
 /* A server's verb that is not an operation, such as `shutdown`, counts as a fault. */
 bool run_disturbs(const struct scn_action *action);
+/* Does the fault spare the process? Test commands keep their own records on their host, so that
+ * gets neither crashes nor disk faults unless the scenario allows them. */
+bool run_shelters(const struct run *run, uint32_t process, const struct scn_verb *fault);
 /* Random worlds have `fuzz triggers=optional`, since many of their actions may never run. */
 bool run_triggers_are_optional(const struct run *run);
 

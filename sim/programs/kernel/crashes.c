@@ -16,15 +16,20 @@
 /* A thread that seems to be in a handler for longer has probably left it with longjmp. */
 #define HANDLER_NS_MAX (10ull * NS_PER_SECOND)
 
+static void crash_locate(struct kernel *kernel, const struct process *process, uint64_t code)
+{
+    guest_crashes_in(kernel->run, kernel->number,
+                     process->errors.frame[0] != 0 || code == 0
+                         ? process->errors.frame
+                         : tracer_crash_frame(kernel->tracer));
+}
+
 static void crash_report(struct kernel *kernel, const struct process *process,
                          enum program_crash crash, uint64_t code)
 {
     const bool last = code != 0 && &process->link == kernel->processes.next;
 
-    guest_crashes_in(kernel->run, kernel->number,
-                     process->errors.frame[0] != 0 || code == 0
-                         ? process->errors.frame
-                         : tracer_crash_frame(kernel->tracer));
+    crash_locate(kernel, process, code);
     fx_trace(kernel->fx, PROGRAM_TRACE_CRASH, crash, code, last,
              span_text(process->errors.symptom_line));
 }
@@ -128,7 +133,13 @@ uint64_t crashes_judge(struct kernel *kernel, const struct process *process, int
     const uint64_t code = WIFEXITED(status) ? (uint64_t)WEXITSTATUS(status)
                                             : PROGRAM_SIGNALLED + (uint64_t)WTERMSIG(status);
 
-    if (crash != CRASH_NONE) {
+    if (process->leads_task) {
+        if (crash != CRASH_NONE) {
+            crash_locate(kernel, process, code);
+        }
+        fx_trace(kernel->fx, PROGRAM_TRACE_TASK_END, crash, code, process->task,
+                 span_text(crash == CRASH_NONE ? "" : process->errors.symptom_line));
+    } else if (crash != CRASH_NONE) {
         crash_report(kernel, process, crash, code);
     }
     return code;

@@ -83,6 +83,7 @@ struct object {
     struct timer timer;          /* TIMER */
     const struct kernel *kernel; /* SIGNALS */
     struct node *node;           /* FILE */
+    uint32_t task;               /* OUTPUT: the one that it was created for, or 0 */
     bool has_assertions;         /* FILE: see output_is_for_assertions */
     uint64_t failures_seen;      /* FILE: of fsyncs */
     int copy, reader;            /* FILE: descriptors of the simulator, or -1 */
@@ -119,7 +120,10 @@ struct limit {
 };
 struct process {
     struct list link;
-    struct process *parent; /* NULL for the first one, and for orphans */
+    struct process *parent; /* NULL for those that the simulator has started, and for orphans */
+    const char *starting;   /* the executable of such a process, until its execve has succeeded */
+    uint32_t task;          /* the one to which it belongs, or 0 */
+    bool leads_task;
     struct thread *first;
     struct thread *lender; /* waits until this process, made by vfork, is independent */
     struct process *space; /* the process whose memory it uses */
@@ -261,10 +265,9 @@ struct kernel {
     bool has_locks;
     bool has_doomed;
     bool has_spinners;
-    bool frozen;   /* its clocks stand still */
-    bool changed;  /* an object may have become ready */
-    bool executed; /* the first execve has succeeded */
-    bool over;     /* it has exited or failed, but the world has not ended it yet */
+    bool frozen;  /* its clocks stand still */
+    bool changed; /* an object may have become ready */
+    bool over;    /* it has exited or failed, but the world has not ended it yet */
 };
 
 static inline bool kernel_has_quirk(const struct kernel *kernel, enum quirk quirk)
@@ -385,6 +388,9 @@ int64_t calls_handle(struct thread *thread);
 
 /* ---- processes.c ---- */
 struct process *process_make(struct kernel *kernel, struct tracee *tracee);
+/* A process that the tracer has created. Returns its standard input. */
+struct object *process_begin(struct kernel *kernel, struct tracee *tracee, const char *path,
+                             uint32_t task);
 /* The threads of a process that have not exited; of all processes if it is NULL. */
 uint32_t threads_count(const struct kernel *kernel, const struct process *process);
 /* The process is exiting or being killed: wait for that, and clean up. Returns CALL_GONE. */
@@ -393,12 +399,17 @@ int64_t process_end(struct kernel *kernel, struct process *process);
 void process_doom(struct kernel *kernel, struct process *process);
 void processes_end_doomed(struct kernel *kernel);
 
+/* ---- tasks.c ---- */
+/* The input is PROGRAM_ASK_TASK or PROGRAM_ASK_KILL. */
+void tasks_take_request(struct kernel *kernel, const struct input *in);
+
 /* ---- crashes.c ---- */
 /* The thread writes this to its standard error, or prints it. */
 void crashes_read(struct thread *thread, struct span bytes);
 /* The thread has run, and may have received or handled a signal. */
 void crashes_notice(struct thread *thread);
-/* A process has ended with this wait status. Report a crash, and return the code for FX_HALT. */
+/* A process has ended with this wait status. Report a crash or the end of a task, and return the
+ * code for FX_HALT. */
 uint64_t crashes_judge(struct kernel *kernel, const struct process *process, int status);
 
 /* ---- variables.c ---- */

@@ -52,7 +52,7 @@ static void output_end_line(struct kernel *kernel, struct object *object)
     }
     line.len -= line.len > 0 && line.at[line.len - 1] == '\r' ? 1 : 0;
     fx_trace(kernel->fx, object->has_assertions ? PROGRAM_TRACE_ASSERTION : SIM_TRACE_OUTPUT,
-             object->count, 0, 0, line);
+             object->count, 0, object->task, line);
     kernel->refusals.lines++;
     if (!kernel_has_quirk(kernel, QUIRK_LINES_ARE_PLAIN_EFFECTS)) {
         kernel->triggered = kernel->triggered || guest_awaits_line(kernel->run, line);

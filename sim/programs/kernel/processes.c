@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #define TASKS_MAX 2000u
@@ -24,6 +25,29 @@ struct process *process_make(struct kernel *kernel, struct tracee *tracee)
     limits_begin(process->limits);
     process->first = thread_make(process, kernel, tracee);
     return process;
+}
+
+struct object *process_begin(struct kernel *kernel, struct tracee *tracee, const char *path,
+                             uint32_t task)
+{
+    struct process *process = process_make(kernel, tracee);
+    struct object *input = object_make(kernel, OBJECT_PIPE, O_RDONLY);
+
+    process->starting = path;
+    process->task = task;
+    process->leads_task = task != 0;
+    process->first->call.number = SYS_execve;
+    process->first->has_call = true;
+    input->capacity = PIPE_BYTES;
+    descriptor_set(kernel, process, 0, input);
+    for (int descriptor = 1; descriptor <= 2; descriptor++) {
+        struct object *output = object_make(kernel, OBJECT_OUTPUT, O_WRONLY);
+
+        output->count = (uint64_t)descriptor;
+        output->task = task;
+        descriptor_set(kernel, process, descriptor, output);
+    }
+    return input;
 }
 
 uint32_t threads_count(const struct kernel *kernel, const struct process *process)
@@ -75,6 +99,7 @@ static void process_fork(struct thread *thread, struct tracee *tracee, uint64_t 
 
     child->parent = parent;
     child->creator = thread;
+    child->task = parent->task;
     child->child_flags = parent->child_flags;
     child->nice = parent->nice;
     memcpy(child->limits, parent->limits, sizeof(child->limits));
@@ -140,13 +165,14 @@ static void process_detach(struct process *process)
     process->space = process;
 }
 
-static int64_t fail_to_start(struct kernel *kernel, int error)
+static int64_t fail_to_start(struct kernel *kernel, const struct process *process, int error)
 {
     char room[300];
     struct text why;
 
     text_init(&why, room, sizeof(room));
-    text_format(&why, "cannot be started: %s: %s", kernel->setup->path,
+    text_format(&why, "cannot %s %s: %s",
+                process->leads_task ? "run" : "be started:", process->starting,
                 error == ENOENT    ? "the interpreter in its #! line does not exist, or is in /tmp"
                 : error == ENOEXEC ? "it is neither an x86-64 program nor a script with a #! line"
                                    : strerror(error));
@@ -198,16 +224,16 @@ HANDLER(execve)
     char path[PATH_BYTES];
     int64_t result;
 
-    if (kernel_reads != NULL && !kernel->executed) {
-        kernel_reads(kernel->setup->path);
+    if (kernel_reads != NULL && process->starting != NULL) {
+        kernel_reads(process->starting);
     } else if (kernel_reads != NULL && paths_resolve(thread, AT_FDCWD, arg(thread, 0), path) == 0) {
         kernel_reads(path);
     }
     result = tracee_exec(thread->tracee);
     if (result < 0) {
-        return kernel->executed ? result : fail_to_start(kernel, (int)-result);
+        return process->starting == NULL ? result : fail_to_start(kernel, process, (int)-result);
     }
-    kernel->executed = true;
+    process->starting = NULL;
     thread_take_over(thread);
     thread->clear_at = 0;
     process->child_flags = 0;

@@ -39,9 +39,31 @@ void assertions_add(struct assertions *all, struct assertion one, const char *te
 void assertions_join(struct assertions *sum, const struct assertions *more)
 {
     sum->full = sum->full || more->full;
+    sum->required = sum->required || more->required;
     for (uint32_t i = 0; i < more->count; i++) {
         assertions_add(sum, more->at[i], more->texts + more->at[i].text_at);
     }
+}
+
+void assertions_put_unmet(const struct assertions *all, uint32_t index, struct text *why)
+{
+    const struct assertion *it = &all->at[index];
+
+    text_format(why, "%s: %s",
+                it->is_command ? "a command has never succeeded"
+                : it->hit      ? "an assertion has never held"
+                               : "an assertion was never reached",
+                it->text_at == 0 ? "(its name was not kept)" : all->texts + it->text_at);
+}
+
+struct assertions *run_assertions(struct run *run)
+{
+    struct run_output *output = output_of(run);
+
+    if (output->assertions == NULL) {
+        output->assertions = run_get(run, sizeof(*output->assertions));
+    }
+    return output->assertions;
 }
 
 /* ---- one line ---- */
@@ -122,8 +144,7 @@ static void take_assertion(struct run *run, uint32_t process, const struct json_
     char room[RUN_STORY_TEXT_BYTES];
     struct text text;
 
-    if (output_of(run)->assertions == NULL &&
-        (output_of(run)->assertions = run_get(run, sizeof(*output_of(run)->assertions))) == NULL) {
+    if (run_assertions(run) == NULL) {
         return;
     }
     text_init(&text, room, sizeof(room));
@@ -154,6 +175,9 @@ void run_take_assertion(struct run *run, uint32_t process, struct span line)
     while (json_next_member(&in, &key, &value)) {
         if (span_is(key, "antithesis_assert") && value.kind == JSON_MAP) {
             take_assertion(run, process, &value);
+        } else if (span_is(key, "antithesis_setup") &&
+                   span_is(json_member(&value, "status").text, "complete")) {
+            output_of(run)->is_set_up = true;
         }
     }
     if (in.wrong != NULL) {

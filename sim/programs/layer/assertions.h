@@ -3,8 +3,7 @@
 #ifndef SIM_PROGRAMS_LAYER_ASSERTIONS_H
 #define SIM_PROGRAMS_LAYER_ASSERTIONS_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "base/text.h"
 
 #define ASSERTIONS_MAX        2048u
 #define ASSERTIONS_TEXT_BYTES 32768u
@@ -13,13 +12,15 @@ struct assertion {
     uint64_t id;      /* a hash */
     uint32_t text_at; /* in `texts`: its message and location; 0 if they are not kept */
     bool hit;
-    bool awaited; /* a `sometimes` or `reachable` that has not held */
+    bool awaited;    /* a `sometimes` or `reachable` that has not held */
+    bool is_command; /* it stands for a test command, which must succeed once */
 };
 /* It has no pointers, so that a worker process can return it. */
 struct assertions {
     uint32_t count;
     uint32_t text_len;
-    bool full; /* further assertions were checked, but not counted */
+    bool full;     /* further assertions were checked, but not counted */
+    bool required; /* an awaited one is an open obligation, as it is with test templates */
     struct assertion at[ASSERTIONS_MAX];
     char texts[ASSERTIONS_TEXT_BYTES];
 };
@@ -27,5 +28,7 @@ struct assertions {
 /* Only an awaited assertion keeps its text. */
 void assertions_add(struct assertions *all, struct assertion one, const char *text);
 void assertions_join(struct assertions *sum, const struct assertions *more);
+/* Why the awaited entry with this index fails --strict. */
+void assertions_put_unmet(const struct assertions *all, uint32_t index, struct text *why);
 
 #endif

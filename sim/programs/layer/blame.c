@@ -147,9 +147,14 @@ static const char *blame_check(const struct run *run, const struct run_found *fo
                                const struct guest_set *who, struct run_story *story)
 {
     if (strcmp(found->check, RUN_CHECKER) == 0 ||
-        strcmp(found->check, OUTPUT_ASSERTION_CHECK) == 0) {
+        strcmp(found->check, OUTPUT_ASSERTION_CHECK) == 0 ||
+        strcmp(found->check, OUTPUT_COMMAND_CHECK) == 0) {
         advise(story, "");
         return witness_of(run, who);
+    }
+    if (strcmp(found->check, OUTPUT_SETUP_CHECK) == 0) {
+        advise(story, exits_of(run)->advice);
+        return "";
     }
     if (strcmp(found->check, OUTPUT_EXIT_CHECK) == 0) {
         advise(story, exits_of(run)->advice);

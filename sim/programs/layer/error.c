@@ -11,14 +11,20 @@
 #define SHUTDOWN_US     10000000u
 #define ERROR_LINES_MAX 500u /* of an error with its stack trace and its causes */
 
-static bool is_log_line(const struct output_entry *entry, uint32_t process)
+static struct output_source source_of(const struct output_entry *entry)
 {
-    return entry->process == process && entry->at == SIM_AT_TRACE && !entry->message;
+    return (struct output_source){entry->process, entry->task};
+}
+
+static bool is_log_line(const struct output_entry *entry, struct output_source source)
+{
+    return entry->process == source.process && entry->task == source.task &&
+           entry->at == SIM_AT_TRACE && !entry->message;
 }
 
 /* The number, from 1, of the last line with the highest rank, if that is at least `least`. */
-static uint32_t find_best(const struct run *run, uint32_t process, enum symptom_rank least,
-                          uint64_t within_us, bool with_routine)
+static uint32_t find_best(const struct run *run, struct output_source source,
+                          enum symptom_rank least, uint64_t within_us, bool with_routine)
 {
     struct span next = {0};
     uint32_t best = 0;
@@ -28,10 +34,10 @@ static uint32_t find_best(const struct run *run, uint32_t process, enum symptom_
         enum symptom_rank rank;
 
         if (entry->at_us + within_us < sim_now(run->sim) ||
-            (entry->process == process && entry->at == SIM_AT_START)) {
+            (entry->process == source.process && entry->at == SIM_AT_START)) {
             break;
         }
-        if (!is_log_line(entry, process)) {
+        if (!is_log_line(entry, source)) {
             continue;
         }
         rank = symptom_rank(entry->text, next);
@@ -46,13 +52,15 @@ static uint32_t find_best(const struct run *run, uint32_t process, enum symptom_
 }
 
 /* 0 if the program has redirected that line. */
-static uint32_t find_symptom(const struct run *run, uint32_t process, struct span symptom)
+static uint32_t find_symptom(const struct run *run, struct output_source source,
+                             struct span symptom)
 {
     for (uint32_t i = output_of(run)->count;
-         i-- > 0 && output_of(run)->entries[i].at_us >= run->processes[process].started_us;) {
+         i-- > 0 &&
+         output_of(run)->entries[i].at_us >= run->processes[source.process].started_us;) {
         const struct output_entry *entry = &output_of(run)->entries[i];
 
-        if (is_log_line(entry, process) && entry->text.len >= symptom.len &&
+        if (is_log_line(entry, source) && entry->text.len >= symptom.len &&
             memcmp(entry->text.at, symptom.at, symptom.len) == 0) {
             return i + 1;
         }
@@ -60,14 +68,15 @@ static uint32_t find_symptom(const struct run *run, uint32_t process, struct spa
     return 0;
 }
 
-static uint32_t find_line(const struct run *run, uint32_t process, bool crashed, bool with_routine)
+static uint32_t find_line(const struct run *run, struct output_source source, bool crashed,
+                          bool with_routine)
 {
-    uint32_t number = find_best(run, process, RANK_ERROR, ERROR_US, with_routine);
+    uint32_t number = find_best(run, source, RANK_ERROR, ERROR_US, with_routine);
 
     if (number == 0 && !crashed) {
-        number = find_best(run, process, RANK_FATAL, SHUTDOWN_US, with_routine);
+        number = find_best(run, source, RANK_FATAL, SHUTDOWN_US, with_routine);
     }
-    return number != 0 ? number : find_best(run, process, RANK_PLAIN, PLAIN_US, with_routine);
+    return number != 0 ? number : find_best(run, source, RANK_PLAIN, PLAIN_US, with_routine);
 }
 
 /* The first later line of the same program that is indented, or that is not. */
@@ -76,7 +85,7 @@ static uint32_t find_below(const struct run *run, uint32_t number, bool indented
     for (uint32_t i = number; i < output_of(run)->count; i++) {
         const struct output_entry *entry = &output_of(run)->entries[i];
 
-        if (is_log_line(entry, output_of(run)->entries[number - 1].process) &&
+        if (is_log_line(entry, source_of(&output_of(run)->entries[number - 1])) &&
             entry->text.len > 0 && (entry->text.at[0] == ' ') == indented) {
             return i + 1;
         }
@@ -106,16 +115,16 @@ static void take_error(const struct run *run, uint32_t first, struct span sympto
     }
 }
 
-void output_find_error(const struct run *run, uint32_t process, struct span symptom, bool crashed,
-                       struct output_error *error)
+void output_find_error(const struct run *run, struct output_source source, struct span symptom,
+                       bool crashed, struct output_error *error)
 {
     if (symptom.len > 0) {
-        take_error(run, find_symptom(run, process, symptom), symptom, error);
+        take_error(run, find_symptom(run, source, symptom), symptom, error);
         return;
     }
-    take_error(run, find_line(run, process, crashed, true), symptom, error);
+    take_error(run, find_line(run, source, crashed, true), symptom, error);
     memcpy(error->former_words, error->words, sizeof(error->words));
-    take_error(run, find_line(run, process, crashed, false), symptom, error);
+    take_error(run, find_line(run, source, crashed, false), symptom, error);
 }
 
 /* ---- does the error name something that the model has refused? ---- */
@@ -125,7 +134,8 @@ uint32_t output_last_error(const struct run *run, uint32_t process)
     for (uint32_t i = output_of(run)->count; i-- > 0;) {
         const struct output_entry *entry = &output_of(run)->entries[i];
 
-        if (is_log_line(entry, process) && symptom_rank(entry->text, span_text("")) >= RANK_ERROR) {
+        if (is_log_line(entry, (struct output_source){process, 0}) &&
+            symptom_rank(entry->text, span_text("")) >= RANK_ERROR) {
             return i + 1;
         }
     }
@@ -161,7 +171,7 @@ static bool error_passes(const struct run *run, uint32_t number, line_test *test
     for (uint32_t i = 0; i < ERROR_LINES_MAX && number + i <= output_of(run)->count &&
                          first[i].at_us <= first->at_us + PLAIN_US;
          i++) {
-        if (is_log_line(&first[i], first->process) && !symptom_is_warning(first[i].text) &&
+        if (is_log_line(&first[i], source_of(first)) && !symptom_is_warning(first[i].text) &&
             test(first[i].text, use)) {
             return true;
         }
@@ -178,7 +188,7 @@ static bool statement_names(const struct run *run, uint32_t number,
     for (uint32_t back = 1; !use->harmless && back <= 2 && back < number; back++) {
         const struct output_entry *entry = message - back;
 
-        if (is_log_line(entry, message->process) &&
+        if (is_log_line(entry, source_of(message)) &&
             symptom_rank(entry->text, span_text("")) == RANK_FRAME &&
             names_feature(entry->text, use)) {
             return true;

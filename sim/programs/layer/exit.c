@@ -320,7 +320,8 @@ static void judge(struct run *run, struct end *end, struct span symptom)
     }
     end->announced = end->crash != CRASH_MEMORY && run_take_announcement(run, end->process);
     if (end->code != 0 || !end->whole) {
-        output_find_error(run, end->process, symptom, end->crash != CRASH_NONE, &end->error);
+        output_find_error(run, (struct output_source){end->process, 0}, symptom,
+                          end->crash != CRASH_NONE, &end->error);
     }
     exits_of(run)->lives[end->process].error_line =
         end->crash == CRASH_MEMORY ? 0 : end->error.cited.lines[end->error.cited.lines[0] == 0];

@@ -7,6 +7,7 @@
 #include "sim/programs/layer/exits.h"
 #include "sim/programs/layer/jobs.h"
 #include "sim/programs/layer/stall.h"
+#include "sim/programs/layer/task.h"
 #include "sim/runner/runner_hooks.h"
 #include "sim/world/program.h"
 
@@ -18,6 +19,7 @@ struct programs_run {
     struct run_jobs jobs;
     struct run_stalls *stalls;
     struct run_actions actions;
+    struct run_tasks tasks;
 };
 
 static struct programs_run *state_of(const struct run *run)
@@ -50,6 +52,11 @@ struct run_actions *actions_of(const struct run *run)
     return &state_of(run)->actions;
 }
 
+struct run_tasks *tasks_of(const struct run *run)
+{
+    return &state_of(run)->tasks;
+}
+
 bool guest_has_quirk(const struct guest_run *run, enum quirk quirk)
 {
     return quirks_have(quirks_of_release(scenario_rules(run_of(run)->scenario)), quirk);
@@ -65,6 +72,10 @@ static bool intercept(struct run *run, const struct sim_event *event)
         if (event->process != run->operator_process) {
             run_take_crash(run, event->process, event->effect);
         }
+        return true;
+    }
+    if (own && event->effect->id == PROGRAM_TRACE_TASK_END) {
+        tasks_take_end(run, event->effect);
         return true;
     }
     if (own && event->effect->id == PROGRAM_TRACE_ASSERTION) {
@@ -91,6 +102,7 @@ static void life(struct run *run, const struct sim_event *event)
     } else {
         run_take_life_event(run, event);
         upgrade_take_life_event(run, event);
+        tasks_take_life_event(run, event);
     }
 }
 

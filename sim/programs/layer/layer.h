@@ -17,6 +17,10 @@
 #define OUTPUT_HANG_HELP \
     "with watchdog=, each server listens and answers again within the recovery time"
 
+/* The checks of test templates (sim/templates/). */
+#define OUTPUT_COMMAND_CHECK "test-command"
+#define OUTPUT_SETUP_CHECK   "test-setup"
+
 /* Why an operation has never reached its server. */
 #define OUTPUT_CLIENT_IS_BUSY "the client program is still busy with an earlier request"
 
@@ -53,6 +57,9 @@ void output_resolve_holder(struct guest_run *run, uint32_t index, struct guest_s
 extern const struct guest_param output_decided_params[3];
 enum guest_truth output_ask_decided(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer);
+
+/* The command of PROGRAM_ASK_TASK: see task.h. */
+const struct program_task *guest_get_task(const struct guest_run *run, uint32_t number);
 
 /* ---- stalled threads ---- */
 

@@ -152,7 +152,8 @@ void guest_get_program_rules(const struct guest_run *run, struct program_rules *
 void run_output_add(struct run *run, const struct sim_event *event)
 {
     struct run_output *output = output_of(run);
-    struct output_entry entry = {event->at, event->process, event->now_us, {0}, false};
+    struct output_entry entry = {
+        .at = event->at, .process = event->process, .at_us = event->now_us};
 
     if (output->shown == NULL) {
         output->shown = run_get(run, run->process_count * sizeof(*output->shown));
@@ -165,6 +166,7 @@ void run_output_add(struct run *run, const struct sim_event *event)
     if (event->at == SIM_AT_TRACE) {
         entry.text = bump_copy(&run->bump, event->effect->bytes);
         entry.message = event->effect->b != 0;
+        entry.task = (uint32_t)event->effect->TRACE_TASK;
         run_count(run, EVIDENCE_OBSERVED);
         note_checked(run, &entry);
         decisions_take_line(run, entry.process, entry.text);

@@ -13,7 +13,8 @@ struct output_entry {
     uint32_t process;
     uint64_t at_us;
     struct span text;
-    bool message; /* the line is a request or a reply, not a part of the program's log */
+    bool message;  /* the line is a request or a reply, not a part of the program's log */
+    uint32_t task; /* the one that has printed it, or 0 */
 };
 
 struct output_number {
@@ -56,6 +57,7 @@ struct run_output {
     uint64_t printed_us;               /* of the line that has made the last `printed` true */
     struct guest_set signalled;
     struct assertions *assertions; /* NULL until a program writes one */
+    bool is_set_up;                /* a program has reported that the set-up is complete */
     struct decisions *decisions;   /* NULL without an `agree` condition */
     uint32_t calm_count;           /* the entries before the first fault; 0 until then */
     struct map routine;            /* the shapes of their lines; see routine.c */
@@ -75,6 +77,8 @@ struct run_output *output_of(const struct run *run);
 /* A program has printed a line, ended, paused or resumed. */
 void run_output_add(struct run *run, const struct sim_event *event);
 void run_take_assertion(struct run *run, uint32_t process, struct span line);
+/* NULL when out of memory. */
+struct assertions *run_assertions(struct run *run);
 /* The lines on which the result of this condition, which has just been evaluated, rests. */
 struct run_cited run_output_cited(const struct run *run, const struct scn_condition *condition);
 /* See struct run_hooks. */
@@ -137,9 +141,13 @@ struct output_error {
     char words[RUN_STORY_TEXT_BYTES];        /* empty if the program has given no reason */
     char former_words[RUN_STORY_TEXT_BYTES]; /* the same if routine lines count too */
 };
-/* Why does a process of the program end now? `symptom` is that of its crash, or empty. */
-void output_find_error(const struct run *run, uint32_t process, struct span symptom, bool crashed,
-                       struct output_error *error);
+/* The lines of a program's task, or with task 0 its own. */
+struct output_source {
+    uint32_t process, task;
+};
+/* Why does a process of the source end now? `symptom` is that of its crash, or empty. */
+void output_find_error(const struct run *run, struct output_source source, struct span symptom,
+                       bool crashed, struct output_error *error);
 /* The number of the entry with the last error of a program that hangs; 0 if it has none. */
 uint32_t output_last_error(const struct run *run, uint32_t process);
 /* The refusal that the error in that entry names; NULL if it names none. */

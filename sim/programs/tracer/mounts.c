@@ -84,6 +84,7 @@ bool mounts_plan(const struct tracer_launch *launch, struct mounts_plan *plan, s
     plan_keep(plan, "/run/secrets"); /* of Docker and Kubernetes */
     plan_keep(plan, launch->path);
     plan_word(plan, launch->path);
+    plan_keep(plan, launch->visible == NULL ? "" : launch->visible);
     for (char *const *word = launch->words; *word != NULL; word++) {
         plan_word(plan, *word);
     }

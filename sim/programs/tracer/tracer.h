@@ -36,6 +36,7 @@ struct tracer_launch {
     char *const *words, *const *environment;
     const struct tracer_file *files; /* of two with the same path, the later one counts */
     uint32_t file_count;
+    const char *visible;   /* NULL, or a path of the host that /tmp and /run must not hide */
     struct span hosts;     /* /etc/hosts */
     struct span host_name; /* /etc/hostname */
     bool host_run_folder;  /* leave the host's /run and /sys visible */
@@ -47,6 +48,14 @@ struct tracer_launch {
 /* `first` is stopped at its call of execve. Returns NULL on failure, and then sets `why`. */
 struct tracer *tracer_start(const struct tracer_launch *launch, struct tracee **first,
                             struct text *why);
+struct tracer_command {
+    const char *folder, *path; /* its working directory, and its executable */
+    const char *const *words;
+};
+/* Create a further process beside the first one, with the same environment and in a session of its
+ * own. The result is like `first` above. */
+struct tracee *tracer_add(struct tracer *tracer, const struct tracer_command *command,
+                          struct text *why);
 /* Kill all processes, wait for them, and free their tracees. NULL is allowed. */
 void tracer_end(struct tracer *tracer);
 /* NULL, or why the program cannot continue. Only tracer_end has an effect then. */

@@ -55,7 +55,8 @@ static bool is_extended_line(const struct scenario *base, const struct scn_line 
         return false;
     }
     if (line->kind == SCN_SETUP) {
-        return base->guest->service != NULL && own->setup == line->setup;
+        return (base->guest->service != NULL || layers_have(base->guest, LAYER_TEMPLATES)) &&
+               own->setup == line->setup;
     }
     return line->kind == SCN_CLUSTER || line->kind == SCN_FUZZ || line->kind == SCN_WARMUP;
 }

@@ -341,6 +341,9 @@ static enum run_noop_reason process_idle(const struct run *run, enum scn_fault f
 {
     bool up = sim_is_up(run->sim, process);
 
+    if (run_shelters(run, process, &scn_verbs[fault])) {
+        return RUN_NOOP_SHELTERED;
+    }
     if ((fault == SCN_CRASH || fault == SCN_STOP || fault == SCN_PAUSE || fault == SCN_DEAF) &&
         !up) {
         return RUN_NOOP_DOWN;
@@ -379,7 +382,7 @@ bool fault_process_begin(struct run *run, struct fault *fault)
         enum run_noop_reason idle = process_idle(run, fault->verb->fault, p);
 
         if (idle != RUN_NOOP_NONE) {
-            if (!guest_set_has(&fault->of_event, p)) {
+            if (!guest_set_has(&fault->of_event, p) || idle == RUN_NOOP_SHELTERED) {
                 fault_noop(run, fault, idle);
             }
             continue;

@@ -135,7 +135,8 @@ static enum sim_verdict fire_action(struct run *run, const struct scn_pattern *p
         if (fault == SCN_DROP && action->group_count == 0) {
             return run_drop_message(run, line, event);
         }
-        if (fault == SCN_CRASH || fault == SCN_STOP || fault == SCN_RESTART) {
+        if ((fault == SCN_CRASH || fault == SCN_STOP || fault == SCN_RESTART) &&
+            !run_shelters(run, event->process, action->fault)) {
             run_resolve(run, &action->groups[0], where, NULL, &set);
             if (guest_set_has(&set, event->process)) {
                 verdict = run_act_crash_in_step(run, line, where, pattern->before);
