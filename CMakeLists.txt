@@ -121,12 +121,13 @@ target_sources(sim PRIVATE ${view_files_source})
 add_library(view_module STATIC ${view_gzipped_source} ${view_module_source})
 target_include_directories(view_module PRIVATE ${CMAKE_SOURCE_DIR})
 add_subdirectory(cli)
-# These folders parse options, write reports, or wait for worlds and traced programs. Little time is spent in them,
-# so they are optimised for size.
+# These folders parse options, write reports or the text of a world, or wait for worlds and traced programs. Little time is
+# spent in them, so they are optimised for size.
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   foreach(folder cli/bench cli/server cli/shell cli/sim cli/sim/* sim/campaign sim/cmd sim/load sim/report sim/report/plot
           cli/testserver sim/inspect sim/programs/kernel sim/programs/kernel/proc sim/programs/tracer sim/runner/review
-          sim/cluster sim/search/explore sim/search/likely sim/search/nearby sim/search/shrink)
+          sim/cluster sim/templates sim/programs sim/programs/layer sim/report/view sim/zk/programs sim/zk/report
+          cli/store sim/search/random sim/search/explore sim/search/likely sim/search/nearby sim/search/shrink)
     file(GLOB sources ${folder}/*.c)
     list(FILTER sources EXCLUDE REGEX "/server(_audit|_debug|_log)?\\.c$") # these may run for each request
     list(FILTER sources EXCLUDE REGEX "/kernel/(crashes|mappings|output)\\.c$") # and these for each byte

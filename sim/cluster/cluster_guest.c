@@ -10,6 +10,7 @@
 #include "sim/scenario/param_limits.h"
 #include "sim/scenario/scenario.h"
 #include "sim/support/shared_codec.h"
+#include "sim/templates/templates.h"
 #include "sim/world/faults.h"
 
 #include <stdlib.h>
@@ -17,7 +18,7 @@
 #define LIMITED (GUEST_KEYED | PARAM_LIMITED)
 /* The deadlines of a random world allow for this value of recovery=, or for a larger given one. */
 #define RECOVERY_ALLOWED_US 60000000u
-#define WORLD_LINES_MAX     5u
+#define WORLD_LINES_MAX     7u
 #define TIMEOUT_USUAL_US    1000000u
 
 /* ---- the cluster line ---- */
@@ -32,6 +33,7 @@ static const struct cluster_workload services[] = {
     {"lock", SERVICE_LOCK, SERVICE_LINEARIZABLE, .read = "value"},
     {"g-set", SERVICE_SET, SERVICE_EVENTUAL, "add", "element", .read = "value"},
     {"txn", SERVICE_LOG, SERVICE_ISOLATED, .custom = &custom_append},
+    {"tests", .has_tests = true},
 };
 static const struct cluster_workload workloads[] = {
     {.name = ""},
@@ -69,8 +71,9 @@ static const struct cluster_workload workloads[] = {
 /* clang-format on */
 static const struct guest_param programs_options[] = {
     COMMON_OPTIONS,
-    [CLUSTER_WORKLOAD] = {"service", GUEST_CHOICE, GUEST_KEYED, "kv|log|set|counter|lock|g-set|txn",
-                          NULL, "the requests that the client program translates"},
+    [CLUSTER_WORKLOAD] = {"service", GUEST_CHOICE, GUEST_KEYED,
+                          "kv|log|set|counter|lock|g-set|txn|tests", NULL,
+                          "the requests that the client program translates, or test templates"},
     [CLUSTER_TWINS] = {"twins", GUEST_CHOICE, GUEST_KEYED, "shared|apart", "shared",
                        "whether a twin shares the name and address of its original"},
     [CLUSTER_GROUPS] = {"groups", GUEST_WORD, GUEST_KEYED, NULL, NULL,
@@ -172,6 +175,11 @@ static bool take_survives(struct guest_run *run, struct text *why)
 
     if (count == 0) {
         return true;
+    }
+    if (cluster_run(run)->workload->has_tests) {
+        text_str(why,
+                 "survives= does not apply to service=tests; let an anytime_ command test that");
+        return false;
     }
     if (run->guest->service == NULL) {
         text_str(why, "survives= needs service=, because it tests the requests of that service");
@@ -292,8 +300,9 @@ static enum err build(struct guest_run *run, struct text *why)
         sim_set_codec(run->sim, 0, &message_codec);
     }
     sim_set_codec(run->sim, SIM_PORT_OTHER, &write_codec);
-    if (chosen->given && !service_set_times(run, cluster->timeout_us,
-                                            (uint64_t)options[CLUSTER_RECOVERY].number, why)) {
+    if (cluster->workload->kind != 0 &&
+        !service_set_times(run, cluster->timeout_us, (uint64_t)options[CLUSTER_RECOVERY].number,
+                           why)) {
         return ERR_RANGE;
     }
     guest_watch_servers(run, (uint64_t)options[CLUSTER_RECOVERY].number);
@@ -489,7 +498,7 @@ struct variant {
     struct guest_role roles[3 + CLUSTER_GROUPS_MAX];
     struct service service;
     const char *worlds[WORLD_LINES_MAX];
-    char recovered[40];
+    char recovered[40], verified[40];
     const struct guest *whole;
     struct variant *next;
 };
@@ -517,10 +526,19 @@ static void variant_add_roles(struct variant *variant, bool has_ensemble)
 static void variant_set_worlds(struct variant *variant, const char *const *lines)
 {
     struct text recovered;
+    struct text verified;
+    uint32_t count = 0;
 
-    for (uint32_t i = 0; lines[i] != NULL; i++) {
-        ENSURE(i + 1 < WORLD_LINES_MAX);
-        variant->worlds[i] = lines[i];
+    for (; lines[count] != NULL; count++) {
+        ENSURE(count + 3 < WORLD_LINES_MAX);
+        variant->worlds[count] = lines[count];
+    }
+    if (variant->choice.workload->has_tests) {
+        text_init(&verified, variant->verified, sizeof(variant->verified));
+        templates_put_verified_line(variant->choice.recovery_us, &verified);
+        variant->worlds[count++] = TEMPLATES_VERIFY_LINE;
+        variant->worlds[count] = variant->verified;
+        variant->inner.progress = "verified";
     }
     text_init(&recovered, variant->recovered, sizeof(variant->recovered));
     service_put_recovered_line(variant->choice.recovery_us, &recovered);
@@ -552,6 +570,7 @@ static void variant_describe(struct variant *variant, const struct guest *base)
 
 static const struct guest *variant_make(struct variant *variant, const struct guest *base)
 {
+    static const struct templates_cluster for_templates = {cluster_has_done_steps};
     const struct cluster_workload *workload = variant->choice.workload;
     const struct service_form form = {.promise = workload->promise,
                                       .add_verb = workload->add,
@@ -570,6 +589,9 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
     variant_add_roles(variant, count > 0);
     layers[count++] = programs_layer(variant->choice.has_line && workload->kind == 0);
     layers[count++] = (struct layer){.kind = LAYER_CLUSTER, .guest = &variant->inner};
+    if (workload->has_tests) {
+        layers[count++] = templates_layer(&for_templates);
+    }
     text_init(&why, room, sizeof(room));
     joined = layers_make(layers, count, &why);
     return joined == NULL ? NULL : service_guest_as(joined, &form, &why);

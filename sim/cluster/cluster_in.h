@@ -59,6 +59,7 @@ struct cluster_workload {
     const char *add, *added; /* the type of an add, and the member with its value */
     const char *read;        /* the member with the result of a read */
     const struct custom_workload *custom;
+    bool has_tests; /* test templates take the place of a service */
 };
 
 struct cluster_store {
@@ -134,6 +135,8 @@ uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t orig
 /* Look for the end of a step in a line of output. */
 void cluster_take_step_line(struct guest_run *run, uint32_t process, struct span line);
 /* Have all steps succeeded once? `why` may be NULL. */
+bool cluster_has_done_steps(const struct guest_run *run, struct text *why);
+/* The same, and the set-up of a test template is complete too. */
 bool cluster_is_formed(const struct guest_run *run, struct text *why);
 enum guest_truth cluster_ask_formed(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer);

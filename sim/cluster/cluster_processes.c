@@ -6,6 +6,7 @@
 #include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 #include "sim/service/service_client.h"
+#include "sim/templates/templates.h"
 #include "sim/world/twin.h"
 
 #define LIST_BYTES ((size_t)CLUSTER_NODES_MAX * 24)
@@ -205,13 +206,19 @@ static bool has_succeeded(const struct guest_run *run, enum part_kind step,
     return process == SIM_NONE;
 }
 
-bool cluster_is_formed(const struct guest_run *run, struct text *why)
+bool cluster_has_done_steps(const struct guest_run *run, struct text *why)
 {
     const struct cluster_run *cluster = cluster_run(run);
 
     return has_succeeded(run, PART_PREPARE, &cluster->preparing, why) &&
            has_succeeded(run, PART_INIT, &cluster->initialising, why) &&
            has_succeeded(run, PART_FORM, &cluster->forming, why);
+}
+
+bool cluster_is_formed(const struct guest_run *run, struct text *why)
+{
+    return cluster_run(run)->workload->has_tests ? templates_are_ready(run, why)
+                                                 : cluster_has_done_steps(run, why);
 }
 
 enum guest_truth cluster_ask_formed(struct guest_run *run, const struct guest_value *values,
@@ -288,6 +295,7 @@ static const struct program_setup *prepare(struct guest_run *run, const struct p
                       ? step_files
                       : NULL;
     setup.has_pipes = cluster_run(run)->maelstrom;
+    setup.tests = parts_find_tests(owner) == NULL ? NULL : parts_find_tests(owner)->words[0];
     return fill(run, own, NULL, command, &setup);
 }
 

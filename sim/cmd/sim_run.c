@@ -184,6 +184,7 @@ static void print_tested(const struct sim_run *settings, const struct scenario *
 {
     if (!settings->json && !settings->quiet) {
         print_workload(settings, scenario, report);
+        cli_commands_print(stdout, report->assertions, &report->evidence);
         cli_assertions_print(stdout, report->assertions);
     }
     if (!settings->json) {

@@ -5,6 +5,7 @@
  *
  *     cluster zookeeper                          protocol, programs
  *     cluster programs zookeeper=3 service=kv    ensemble, programs, cluster, service
+ *     cluster programs service=tests             programs, cluster, templates
  *     a user's guest with a service              protocol, service
  *
  * layers_make joins a list into one guest. The parser and the reports read its tables, which have
@@ -19,11 +20,12 @@ struct run_hooks;
 
 /* A list has at most one layer of each kind. */
 enum layer_kind {
-    LAYER_PROTOCOL, /* a guest that can also run alone */
-    LAYER_ENSEMBLE, /* the servers on which a cluster of programs depends */
-    LAYER_PROGRAMS, /* the output and the exits of unmodified programs */
-    LAYER_CLUSTER,  /* servers that are any program */
-    LAYER_SERVICE,  /* the clients, workload and checks of sim/service.h */
+    LAYER_PROTOCOL,  /* a guest that can also run alone */
+    LAYER_ENSEMBLE,  /* the servers on which a cluster of programs depends */
+    LAYER_PROGRAMS,  /* the output and the exits of unmodified programs */
+    LAYER_CLUSTER,   /* servers that are any program */
+    LAYER_SERVICE,   /* the clients, workload and checks of sim/service.h */
+    LAYER_TEMPLATES, /* the commands of a test template, instead of a service */
     LAYER_KINDS
 };
 

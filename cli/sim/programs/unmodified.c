@@ -417,7 +417,8 @@ static bool parts_fit(const struct scenario *scenario)
 static bool can_play(const struct scenario *scenario)
 {
     bool has_server = false;
-    bool can = parts_fit(scenario) && unmodified_actions_fit(scenario, &programs);
+    bool can = parts_fit(scenario) && unmodified_actions_fit(scenario, &programs) &&
+               unmodified_tests_fit(scenario, &programs);
 
     for (uint32_t i = 0; i < programs.count; i++) {
         const struct program_command *command = &programs.commands[i];

@@ -55,6 +55,12 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
 /* Prints an error if not. */
 bool unmodified_actions_fit(const struct scenario *scenario, const struct programs *programs);
 
+/* ---- unmodified_tests.c ---- */
+/* The words of a PART_TESTS for this folder, which are never freed. Prints an error on failure. */
+const char *const *unmodified_list_tests(const char *place, const char *folder);
+/* Prints an error if not. */
+bool unmodified_tests_fit(const struct scenario *scenario, const struct programs *programs);
+
 /* ---- unmodified_depends.c ---- */
 void unmodified_save_depends(const struct scenario *scenario, uint64_t seed, bool runs);
 void unmodified_watch_inputs(void);

@@ -30,6 +30,7 @@ struct command_room {
     char inherited[3][PATH_MAX];
     char *words[COMMAND_BYTES + 2];
     const char *environment[COMMAND_BYTES + 16], *server_words[20];
+    const char *const *tests;
     const char *place;           /* valid while it is parsed */
     struct command_room *before; /* for leak checkers */
 };
@@ -395,6 +396,27 @@ static bool parse_rollback(struct command_room *room, const char *value, struct 
            refuse(room, "expected yes or no: may a server go back from its next version?");
 }
 
+/* Without quotes, blanks are a part of the folder's name. */
+static bool parse_tests(struct command_room *room, const char *here, const char *value,
+                        struct program_part *part)
+{
+    struct span name = text_trim(span_text(value));
+    char *folder;
+
+    if (name.len > 1 && strchr("'\"", name.at[0]) != NULL && name.at[name.len - 1] == name.at[0]) {
+        name = span_make(name.at + 1, name.len - 2);
+    }
+    if (name.len == 0 || name.len >= sizeof(room->path)) {
+        return refuse(room, "expected the folder of the test templates, such as {here}/tests");
+    }
+    memcpy(room->path, name.at, name.len);
+    folder = with_here(room->path, here);
+    room->tests = folder == NULL ? NULL : unmodified_list_tests(room->place, folder);
+    free(folder);
+    part->command = (struct program_command){.name = room->text, .words = room->tests};
+    return room->tests != NULL;
+}
+
 /* action.NAME=COMMAND */
 static bool parse_action(struct command_room *room, const char *here, const char *binding,
                          struct program_part *part)
@@ -445,13 +467,14 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
     }
     part->kind = kind_named(binding + owner_len);
     /* A group or an application may also be named "action", and have files and steps. */
-    if (strncmp(binding, "action.", 7) == 0 && part->kind >= PART_LEAVE) {
+    if (strncmp(binding, "action.", 7) == 0 && part->kind >= PART_TESTS) {
         return parse_action(room, source->here, binding, part);
     }
     if (owner_len == 0 || owner_len > COMMAND_BYTES || part->kind == PART_ACTION) {
         return refuse(room,
                       "expected NAME, NAME.file, NAME.prepare, NAME.init or NAME.form before the = "
-                      "(docs/simulate/your-servers.md), or action.NAME, NAME.leave, NAME.join, "
+                      "(docs/simulate/your-servers.md), NAME.tests (docs/simulate/templates.md), "
+                      "or action.NAME, NAME.leave, NAME.join, "
                       "NAME.next or NAME.rollback (docs/simulate/actions.md)");
     }
     memcpy(room->text, binding, owner_len);
@@ -461,6 +484,9 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
     }
     if (part->kind == PART_ROLLBACK) {
         return parse_rollback(room, binding + len + 1, part);
+    }
+    if (part->kind == PART_TESTS) {
+        return parse_tests(room, source->here, binding + len + 1, part);
     }
     good = part->kind == PART_FILE ? parse_file(room, source->here, binding + len + 1, part)
                                    : parse_command(room, source->here, binding, len,

@@ -1,0 +1,176 @@
+/* templates_review.c - reports what the commands of a run have left untested.
+ *
+ * One run uses one template, and one of its last commands. So only a search must see every command
+ * succeed, and it adds them up together with the assertions (sim/programs/layer/assertions.h). */
+#include "sim/templates/templates_in.h"
+
+#include "base/hash.h"
+#include "sim/programs/layer/assertions.h"
+#include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_warn.h"
+
+#define MARK      "; add `optional` if that is intended"
+#define PART_LAST 30u /* of the line: see obligations.h */
+#define NAMED     (1u << 31)
+
+/* ---- the commands that must succeed ---- */
+
+static void add_command(struct run *run, const struct test_command *command, bool has_succeeded)
+{
+    const char *name = (const char *)command->template.at; /* TEMPLATE/NAME */
+
+    assertions_add(run_assertions(run),
+                   (struct assertion){.id = hash_bytes(span_text(name), 0),
+                                      .hit = has_succeeded,
+                                      .awaited = !has_succeeded,
+                                      .is_command = true},
+                   name);
+}
+
+void templates_declare(struct run *run)
+{
+    const struct templates_run *tests = templates_of(run);
+    struct test_selection wanted =
+        run->options.generated ? templates_selection(run->options.base) : tests->selection;
+    const struct test_selection all = wanted;
+
+    run_assertions(run)->required = !tests->line->waived;
+    wanted.template = (struct span){0};
+    while ((wanted.template = templates_next_template(run->scenario, all, wanted.template)).len >
+           0) {
+        for (struct test_command it = {0}; templates_next(run->scenario, &it);) {
+            if (templates_allow(wanted, &it)) {
+                add_command(run, &it, false);
+            }
+        }
+    }
+}
+
+void templates_count_success(struct run *run, const struct offer *offer)
+{
+    add_command(run, &offer->command, true);
+}
+
+/* ---- the set-up ---- */
+
+const char *templates_explain_set_up(const struct run *run, struct text *why)
+{
+    const struct templates_cluster *cluster = layers_get(run->face, LAYER_TEMPLATES)->layer.setting;
+    const struct templates_run *tests = templates_of(run);
+
+    if (!cluster->has_done_steps(run->face, why)) {
+        return "`sim run --trace messages` shows the output of that step";
+    }
+    if (!output_of(run)->is_set_up) {
+        text_str(why, "no program has reported `antithesis_setup`");
+        return "once the system is ready, an entrypoint, and not a test command, must write "
+               "{\"antithesis_setup\":{\"status\":\"complete\"}} and a line break to "
+               "$ANTITHESIS_OUTPUT_DIR/sdk.jsonl; for more time, add a line `warmup 10m`";
+    }
+    if (tests->running != NULL) {
+        text_span(why, tests->running->offer->command.name);
+        text_str(why, " has not ended");
+        return "a test command must exit; for more time, add a line `warmup 10m`";
+    }
+    for (uint32_t i = 0; i < tests->offer_count; i++) {
+        if (!templates_can_reach(run, &tests->offers[i])) {
+            text_format(why, "%s has test commands, but does not run",
+                        run_process_name(run, tests->offers[i].process));
+            return "the command of such a host must not exit; end it with `sleep infinity`";
+        }
+    }
+    text_str(why, tests->phase == TESTS_SPOILT ? "a fault has hit the first command"
+                                               : "the first command has not started");
+    return "";
+}
+
+/* ---- a written scenario ---- */
+
+static bool has_succeeded_anywhere(const struct templates_run *tests, struct span name)
+{
+    for (uint32_t i = 0; i < tests->offer_count; i++) {
+        if (tests->offers[i].has_succeeded && span_equal(tests->offers[i].command.name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void review_commands(struct run *run)
+{
+    const struct templates_run *tests = templates_of(run);
+    const uint32_t *offered = tests->progress.offered;
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    for (const struct offer *it = tests->offers; it < tests->offers + tests->offer_count; it++) {
+        const struct span name = it->command.name;
+
+        if ((it->has_started || templates_name(tests->selection, name)) &&
+            !has_succeeded_anywhere(tests, name)) {
+            text_init(&why, room, sizeof(room));
+            text_format(&why, "the command %.*s has never %s" MARK, (int)name.len,
+                        (const char *)name.at, it->has_started ? "succeeded" : "started");
+            run_noop_part(run, tests->line, (uint32_t)hash_bytes(name, 0) | NAMED,
+                          "never-succeeded", room);
+        }
+    }
+    if (offered[TEST_EVENTUALLY] + offered[TEST_FINALLY] > 0 &&
+        tests->progress.started[TEST_EVENTUALLY] + tests->progress.started[TEST_FINALLY] == 0) {
+        run_noop_part(run, tests->line, PART_LAST, "not-judged",
+                      tests->phase == TESTS_DONE
+                          ? "no finally_ command could run, because a command was killed" MARK
+                          : "no eventually_ or finally_ command has run; end the scenario with "
+                            "`verify` and `within 5m expect verified`" MARK);
+    }
+}
+
+static void review_assertions(struct run *run)
+{
+    const struct assertions *all = output_of(run)->assertions;
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    for (uint32_t i = 0; all != NULL && i < all->count; i++) {
+        if (all->at[i].awaited && !all->at[i].is_command) {
+            text_init(&why, room, sizeof(room));
+            assertions_put_unmet(all, i, &why);
+            text_str(&why, MARK);
+            run_noop_part(run, templates_of(run)->line, (uint32_t)all->at[i].id | NAMED,
+                          "never-held", room);
+        }
+    }
+}
+
+/* The rules for exits accept that a client ends with 0. */
+static void warn_of_exit(struct run *run)
+{
+    const struct templates_run *tests = templates_of(run);
+    char room[RUN_NOOP_WHY_MAX];
+    struct text why;
+
+    for (uint32_t i = 0; tests->phase != TESTS_DONE && i < tests->offer_count; i++) {
+        const struct run_process *host = &run->processes[tests->offers[i].process];
+
+        if (host->client && host->down && host->exited) {
+            text_init(&why, room, sizeof(room));
+            text_format(&why,
+                        "%s has exited, so its test commands could not run; end its command with "
+                        "`sleep infinity`",
+                        host->name);
+            guest_warn(run->face, "host-exited", span_text(room));
+        }
+    }
+}
+
+void templates_review(struct run *run)
+{
+    if (sim_get_finding(run->sim, &(struct sim_finding){0})) {
+        return;
+    }
+    warn_of_exit(run);
+    if (!run->options.generated && templates_are_ready(run->face, NULL)) {
+        review_commands(run);
+        review_assertions(run);
+    }
+}
