@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "sim/campaign/calibration_cache.h"
+#include "sim/layers/layers.h"
 #include "sim/search/workers.h"
 
 #include <unistd.h>
@@ -102,8 +103,10 @@ static bool take(void *context, uint64_t task, void *room, const char *death)
         result->learned.servers = slot->learned.servers;
         result->learned.traffic_kib_s = slot->learned.traffic_kib_s;
     }
-    /* A run that has seen a failover has done its main job. */
-    if (slot->learned.cut_short_ms != 0 && slot->learned.failover_ms == 0) {
+    /* A run that has seen a failover has done its main job. Test templates have no failover time,
+     * and their drivers may well cause a heavy load. */
+    if (slot->learned.cut_short_ms != 0 && slot->learned.failover_ms == 0 &&
+        !layers_have(job->settings->ask.guest, LAYER_TEMPLATES)) {
         result->learned.cut_short_ms = slot->learned.cut_short_ms;
     }
     if (slot->learned.failover_ms > result->learned.failover_ms) {

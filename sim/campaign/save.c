@@ -40,7 +40,8 @@ static void page_of(const char *path, const char *ending, char page[PATH_BYTES])
 
 static bool has_own_workload(const struct random_ask *ask)
 {
-    return random_base_replaces(ask->base, "workload");
+    return random_base_replaces(ask->base, "workload") ||
+           random_base_has(ask->base, "tests", "every");
 }
 
 static void put_comments(const struct random_ask *ask, const char *world,

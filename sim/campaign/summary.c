@@ -333,10 +333,11 @@ int campaign_report_conclude(const struct campaign_report *report,
     struct verdict verdict;
     int worst = CLI_OK;
 
-    if (report->found == 0 && !report->interrupted &&
-        cli_complain_open(report->file[0] == 0 ? "sim fuzz" : report->file, &report->obligations,
-                          strict)) {
-        facts.warned = true;
+    if (report->found == 0 && !report->interrupted) {
+        const char *file = report->file[0] == 0 ? "sim fuzz" : report->file;
+
+        facts.warned = cli_complain_open(file, &report->obligations, strict) || facts.warned;
+        facts.warned = cli_complain_unmet(file, &report->assertions, strict) || facts.warned;
     }
     for (uint32_t i = 0; i < report->kind_count; i++) {
         worst = cli_worse(worst, (int)report->kinds[i].result);
@@ -522,6 +523,7 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
         hardness_print(&report->hardness, COUNT(report, SURVIVED), probes);
     }
     print_unjudged_hangs(report);
+    cli_commands_print(stdout, &report->assertions, &report->evidence);
     cli_assertions_print(stdout, &report->assertions);
     if (probes) {
         print_probes(report);

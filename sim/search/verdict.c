@@ -93,6 +93,12 @@ static void find_warnings(const struct verdict_facts *facts, struct verdict *ver
             "no-recovery",
             "nothing was checked after the last fault of any world, so no recovery was tested; add "
             "a line such as `within 10s expect CONDITION` to the `worlds` template");
+    warn_if(verdict,
+            counts[EVIDENCE_COMMANDS].all > 0 && evidence_faults(evidence) > 0 &&
+                counts[EVIDENCE_FAULTED].all == 0,
+            "idle-faults",
+            "no driver or anytime_ command ran during a fault; let the drivers run for longer, or "
+            "lower every= in the `tests` line");
     if (facts->generated && counts[EVIDENCE_ACKNOWLEDGED].all > 0) {
         find_unserved_verb(evidence, verdict);
     }

@@ -4,6 +4,7 @@
 #include "sim/cluster/cluster.h"
 #include "sim/scenario/verbs.h"
 #include "sim/service/service_in.h"
+#include "sim/templates/templates.h"
 #include "sim/zk/zookeeper.h"
 
 #include <stdio.h>
@@ -169,6 +170,7 @@ int main(void)
 #undef X
     protocol = "programs";
     put_guest_words(layers_select(&programs_guest, NULL));
+    put_guest_words(templates_layer(NULL).guest);
     protocol = "maelstrom";
     put_guest_words(layers_select(&maelstrom_guest, NULL));
     put_custom_words(&custom_ids, SERVICE_UNIQUE);

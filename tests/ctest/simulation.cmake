@@ -104,7 +104,7 @@ terrarium_test(mutants.explore libraries 30 COMMAND tests/wide/explore.sh build/
 # --- unmodified programs ---
 # A release repeats these with the simulator under ASan and UBSan, where they take about four times as long.
 set(sanitized_programs kernel disk network processes machine exits hangs inside findings groups titles outputs features twins actions
-    systems maelstrom starts)
+    systems maelstrom starts templates)
 set(sanitized ${quick} tests/support/no_reports.sh ${python} -B)
 function(programs_test name group seconds file)
   cmake_parse_arguments(PARSE_ARGV 4 arg "LONG" "" "NEEDS")
@@ -171,6 +171,7 @@ programs_test(actions simulation 15 actions.py named spared_host input_of_server
               upgrades mistakes random_worlds)
 programs_test(actions.zookeeper simulation 10 actions.py zookeeper NEEDS build.release.31ca6d44)
 programs_test(actions.upgrades programs 400 actions.py zookeeper from_apache LONG NEEDS build.release.31ca6d44)
+programs_test(templates simulation 25 templates.py)
 programs_test(features simulation 5 features.py)
 programs_test(groups simulation 10 groups.py causes known saved_logs cited_lines assertions)
 programs_test(explained simulation 10 explained.py)
@@ -209,12 +210,13 @@ programs_test(systems.sizes simulation 1 databases.py sizes)
 programs_test(maelstrom simulation 15 maelstrom.py correct wrong names services traffic options pipes json_values latencies
               shapes nemeses rings histories worlds)
 programs_test(starter install 40 starters.py redirection kazoo)
-programs_test(starter.servers install 20 starters.py servers)
+programs_test(starter.servers install 25 starters.py servers scripts)
 programs_test(replay programs 60 kernel.py racy_c racy_java racy_go racy_python LONG)
 programs_test(network.random programs 120 network.py random_calls LONG)
 programs_test(network.faults programs 60 network.py faults faults_on_linux LONG)
 programs_test(network.bugs programs 250 network.py bugs LONG)
 programs_test(starter.loop programs 80 starters.py loop)
+programs_test(starter.scripts programs 130 starters.py scripts LONG)
 programs_test(starter.services programs 200 starters.py servers LONG)
 programs_test(starter.kazoo programs 200 starters.py kazoo LONG)
 programs_test(starter.curator programs 900 starters.py curator LONG)

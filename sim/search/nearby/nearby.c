@@ -5,6 +5,7 @@
 #include "sim/runner/runner.h"
 #include "sim/scenario/verbs.h"
 #include "sim/scenario/violated.h"
+#include "sim/templates/templates_list.h"
 
 #define SEEDS            999999999u
 #define SEGMENTS         16u
@@ -230,7 +231,8 @@ static void vary_line(struct writer *writer, struct scn_line *line)
         vary_start(writer, line, &tokens[1]);
     } else if (line->kind == SCN_ON && line->pattern->nth > 1 && writer->warp.stretches) {
         vary_count(writer, line, tokens);
-    } else if (line->kind == SCN_SETUP && strcmp(line->setup->name, "workload") == 0) {
+    } else if (line->kind == SCN_SETUP && (strcmp(line->setup->name, "workload") == 0 ||
+                                           strcmp(line->setup->name, TESTS_WORD) == 0)) {
         vary_workload(writer, tokens, line->token_count);
     }
     vary_ends(writer, tokens, line->token_count);

@@ -14,6 +14,7 @@
 #define LINGER_RATE_MAX    10u /* operations per second */
 #define SETTLE_MS          1000u
 #define LENGTH_MAX_MS      110000u /* in which episodes begin, even if a failover is slow */
+#define LENGTH_TESTS_MS    20000u  /* the same with test templates, whose drivers set the load */
 #define CALIBRATION_GAP_MS 80u     /* between the operations of a dense_system */
 #define TXN_COST           6u      /* the round trips of a burst of transactions, roughly */
 #define OWN_WRITE_MS       250u    /* assumed for the workload of the user's file */
@@ -128,6 +129,9 @@ static struct plan plan_of(struct world *world)
     plan.length_ms = plan.failover_ms * WORLD_COST / (plan.operations + IDLE_COST);
     plan.length_ms /= random_has_transactions(world) ? TXN_COST : 1;
     plan.length_ms = plan.length_ms < LENGTH_MAX_MS ? plan.length_ms : LENGTH_MAX_MS;
+    if (random_has_tests(world->ask) && plan.length_ms > LENGTH_TESTS_MS) {
+        plan.length_ms = LENGTH_TESTS_MS;
+    }
     if (has_run_line(world)) {
         plan.length_ms = world->ask->base->run->time_us / 1000;
         plan.failover_ms =
@@ -451,7 +455,7 @@ void random_write_survival(struct world *world)
 /* The first reads may have come from memory. */
 bool random_write_restart(struct world *world)
 {
-    const bool checked = world->guest->service != NULL ||
+    const bool checked = world->guest->service != NULL || random_has_tests(world->ask) ||
                          (random_system(world) != NULL && random_system(world)->checks_recovery);
 
     random_part_enter(&world->draws, PART_RESTART);

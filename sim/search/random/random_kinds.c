@@ -316,8 +316,8 @@ static kind_set kinds_of_system(const struct random_ask *ask)
 static kind_set possible(const struct random_ask *ask)
 {
     const uint32_t offers = offers_of(ask);
-    kind_set kinds =
-        kinds_of_profile(ask) & kinds_of_system(ask) & ~excepted(ask->guest, &ask->traits);
+    kind_set kinds = kinds_of_profile(ask) & kinds_of_system(ask) &
+                     ~excepted(ask->guest, &ask->traits) & ~random_sheltered_kinds(ask);
 
     for (uint32_t kind = 0; kind < KIND_COUNT; kind++) {
         const struct kind_row *row = &rows[kind];

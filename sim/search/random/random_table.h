@@ -67,6 +67,7 @@ enum {
     X(ACTIONS, "actions", .variants = RANDOM_ACTION_VARIANTS)                                      \
     X(COLD_START, "cold-start", .fixed = true)                                                     \
     X(FEATURES, "features", .fixed = true)                                                         \
+    X(TEST_LINE, "test-line")                                                                      \
     X(RATES, "rates")                                                                              \
     X(DURATION, "duration")                                                                        \
     X(TEMPLATE, "template", .variants = TEMPLATE_STREAMS)                                          \

@@ -66,9 +66,9 @@ struct world {
     struct kind_order order;
     struct world_text text;
     struct bytes *out; /* the member that takes the next words */
-    /* Words for the `workload` and `fuzz` lines, each after a space. Those may be the user's,
-     * so they get the words when the world is printed. */
-    struct bytes workload, rates;
+    /* Words for the `workload`, `tests` and `fuzz` lines, each after a space. Those may be the
+     * user's, so they get the words when the world is printed. */
+    struct bytes workload, tests, rates;
     bool has_cluster;                /* the options of a `cluster` line are in `text` */
     uint64_t deadlines_ms;           /* of the `within` lines after the faults */
     const struct scenario *scenario; /* the lines before the faults */
@@ -165,6 +165,13 @@ void random_choose_kinds(struct world *world);
 bool random_lists_kinds(const struct guest *guest, const char *line);
 /* The two verbs of the template's line `membership ADD REMOVE`; false if it has no valid one. */
 bool random_membership_verbs(const struct guest *guest, const char *verbs[2]);
+
+/* ---- random_tests.c: the worlds of test templates ---- */
+bool random_has_tests(const struct random_ask *ask);
+/* The kinds of faults that can hit none of their servers. */
+kind_set random_sheltered_kinds(const struct random_ask *ask);
+/* Complete the `tests` line, once the duration of the faults is known. */
+void random_write_tests(struct world *world);
 
 /* ---- random_put.c ---- */
 /* Print a template (template.h) with these placeholders:

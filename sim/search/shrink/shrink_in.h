@@ -199,6 +199,7 @@ bool shrink_gaps(struct shrink *shrink);
 /* shrink_slow.c: the only pass for worlds with programs. */
 void shrink_slow(struct shrink *shrink);
 void shrink_features(struct shrink *shrink);
+void shrink_tests(struct shrink *shrink);
 void shrink_stalls(struct shrink *shrink);
 bool shrink_restart(struct shrink *shrink);
 bool shrink_isolated_holder(struct shrink *shrink);

@@ -415,6 +415,7 @@ void shrink_slow(struct shrink *shrink)
         remove_groups(&step, size);
     }
     remove_groups(&step, 1);
+    shrink_tests(shrink);
     shrink_stalls(shrink);
     remove_idle(shrink, true);
     shrink_triggers(shrink);
