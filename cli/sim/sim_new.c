@@ -22,9 +22,11 @@
 static const char *const languages[] = {"c", "python", "go", "java", "rust", NULL};
 static const char *const clients[] = {"kazoo", "curator", NULL};
 
-static const char *const services[] = {"kv", "set", "g-set", "counter", "log", "lock", "txn", NULL};
+static const char *const services[] = {"kv",   "set", "g-set", "counter", "log",
+                                       "lock", "txn", "tests", NULL};
 
-/* In the order of `services`. The template is written for the first one. */
+/* In the order of `services`, except for the last one, which has a template of its own. The
+ * template is written for the first one. */
 static const struct {
     const char *options, *check, *client;
 } service_variants[] = {
@@ -79,7 +81,8 @@ static const struct cli_option new_options[] = {
                     "start from a ZooKeeper application with this client library instead"},
     [NEW_SERVICE] = {"service", 0, "KIND",
                      "test unmodified servers, which clients use as a kv (key-value store), set,\n"
-                     "g-set (a set with stale reads), counter, log, lock or txn (transactions)"},
+                     "g-set (a set with stale reads), counter, log, lock or txn (transactions);\n"
+                     "or with tests, a folder of scripts that test any system"},
 };
 
 struct replacement {
@@ -205,6 +208,31 @@ static bool is_omitted(const struct project *project, const char *name)
     return project->omitted != NULL && strcmp(name, project->omitted) == 0;
 }
 
+static bool copy_folder(struct project *project, const char *from, const char *to);
+
+/* Copy one file or folder between two folders, and rename it. */
+static bool copy_entry(struct project *project, const char *from, const char *to, const char *entry)
+{
+    char source[PATH_MAX];
+    char target[PATH_MAX];
+    char *name = NULL;
+    size_t len = 0;
+    FILE *memory = open_memstream(&name, &len);
+    struct stat status;
+    bool good;
+
+    if (memory == NULL) {
+        return false;
+    }
+    rename_text(project, span_text(entry), memory);
+    fclose(memory);
+    good = join(source, from, entry) && join(target, to, name) && stat(source, &status) == 0 &&
+           (S_ISDIR(status.st_mode) ? copy_folder(project, source, target)
+                                    : copy_file(project, source, target));
+    free(name);
+    return good;
+}
+
 static bool copy_folder(struct project *project, const char *from, const char *to)
 {
     DIR *folder = opendir(from);
@@ -215,28 +243,7 @@ static bool copy_folder(struct project *project, const char *from, const char *t
         cli_error(folder == NULL ? from : to, strerror(errno));
     }
     while (good && (entry = readdir(folder)) != NULL) {
-        char source[PATH_MAX];
-        char target[PATH_MAX];
-        char *name = NULL;
-        size_t len = 0;
-        FILE *memory;
-        struct stat status;
-
-        if (is_omitted(project, entry->d_name)) {
-            continue;
-        }
-        memory = open_memstream(&name, &len);
-        if (memory == NULL) {
-            good = false;
-            break;
-        }
-        rename_text(project, span_text(entry->d_name), memory);
-        fclose(memory);
-        good = join(source, from, entry->d_name) && join(target, to, name) &&
-               stat(source, &status) == 0 &&
-               (S_ISDIR(status.st_mode) ? copy_folder(project, source, target)
-                                        : copy_file(project, source, target));
-        free(name);
+        good = is_omitted(project, entry->d_name) || copy_entry(project, from, to, entry->d_name);
     }
     if (folder != NULL) {
         closedir(folder);
@@ -321,9 +328,38 @@ static int make_project(const char *name, uint32_t language, bool with_sdk, cons
     return CLI_OK;
 }
 
+/* Today's certificates are valid tomorrow. */
+static void put_date(char date[sizeof(TEMPLATE_DATE)])
+{
+    const time_t tomorrow = time(NULL) + SECONDS_PER_DAY;
+
+    (void)strftime(date, sizeof(TEMPLATE_DATE), "date=%Y-%m-%d", gmtime(&tomorrow));
+}
+
+static int make_tests_project(const char *name)
+{
+    static const char *const shared[] = {"Makefile", ".gitignore", ".github", NULL};
+    char date[sizeof(TEMPLATE_DATE)] = TEMPLATE_DATE;
+    struct project project = {.replacements = {{TEMPLATE_DATE, date}}};
+    char servers[PATH_MAX];
+    bool good;
+
+    put_date(date);
+    good = name_take(&project, name) && copy_template(&project, "tests") &&
+           find_template("servers", servers);
+    for (const char *const *file = shared; good && *file != NULL; file++) {
+        good = copy_entry(&project, servers, name, *file);
+    }
+    if (good) {
+        printf("%s/: %u files, which test a tiny bank; README.md shows how to put in your system\n"
+               "next: cd %s && make test    (this finds the bank's bug)\n",
+               name, project.files, name);
+    }
+    return good ? CLI_OK : CLI_USAGE;
+}
+
 static int make_server_project(const char *name, uint32_t service)
 {
-    const time_t tomorrow = time(NULL) + SECONDS_PER_DAY; /* today's certificates are valid then */
     char date[sizeof(TEMPLATE_DATE)] = TEMPLATE_DATE;
     struct project project = {
         .omitted = "clients",
@@ -333,7 +369,7 @@ static int make_server_project(const char *name, uint32_t service)
     char from[PATH_MAX];
     char to[PATH_MAX];
 
-    (void)strftime(date, sizeof(date), "date=%Y-%m-%d", gmtime(&tomorrow));
+    put_date(date);
     if (!name_take(&project, name) || !copy_template(&project, "servers") ||
         !find_template(service_variants[service].client, from) || !join(to, name, "client.py") ||
         !copy_file(&project, from, to)) {
@@ -394,7 +430,8 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
         return CLI_USAGE;
     }
     if (parse.given == 1u << NEW_SERVICE) {
-        return make_server_project(name, service);
+        return strcmp(services[service], "tests") == 0 ? make_tests_project(name)
+                                                       : make_server_project(name, service);
     }
     if ((parse.given & 1u << NEW_SERVICE) != 0) {
         cli_error("--service", "this option cannot be combined with --lang, --sdk or --client");
@@ -409,7 +446,7 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
 
 const struct cli_command cli_sim_new = {
     .name = "sim new",
-    .usage = "sim new NAME --service kv|set|g-set|counter|log|lock|txn\n"
+    .usage = "sim new NAME --service kv|set|g-set|counter|log|lock|txn|tests\n"
              "       terrarium sim new NAME --client kazoo|curator\n"
              "       terrarium sim new NAME [--lang c|python|go|java|rust] [--sdk]",
     .summary =

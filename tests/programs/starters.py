@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Uses the starters for programs with a copy of the installed files, as a user without privileges.
 
-usage: starters.py PROGRAM [kazoo|curator|servers]
+usage: starters.py PROGRAM [kazoo|curator|servers|scripts|loop]
 """
 import os
 import resource
@@ -115,6 +115,26 @@ def servers():
     os.chdir(home)
 
 
+def scripts():
+    """The steps of docs/how-to/test-with-scripts.md."""
+    home = Path.cwd()
+    home.chmod(0o755)
+    os.mkdir('scripts')
+    os.chdir('scripts')
+    install('tests')
+    output, _ = shell('terrarium sim new bank --service tests && make -C bank smoke')
+    expect_text('the set-up', output, 'test commands: 4 of 4 have succeeded')
+    bug = 'violates test-command: .*check_total.sh: error: the accounts have N in all'
+    if LONG:
+        expect_text('the search', shell('make -C bank search', code=2)[0], f'(?s){bug}.*power loss of n1')
+        output, _ = shell('sed -i "/^node/s/$/ --fixed/" bank/bank.programs && make -C bank test BUDGET=30s')
+        expect_text('the fix', output, '(?s)would have failed before.*PASSED')
+    else:
+        expect_text('the search', shell('cd bank && terrarium sim fuzz search.scn --programs bank.programs --plain '
+                                        '--findings 1 --seeds 1..20 --jobs 1', code=1)[0], bug)
+    os.chdir(home)
+
+
 def loop():
     """The steps of the README, with a python3 that works only outside the simulator."""
     home = Path.cwd()
@@ -135,4 +155,4 @@ def loop():
     os.chdir(home)
 
 
-main([redirection, kazoo, curator, servers, loop])
+main([redirection, kazoo, curator, servers, scripts, loop])
