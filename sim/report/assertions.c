@@ -75,12 +75,12 @@ void cli_assertions_print(FILE *out, const struct assertions *all)
             continue;
         }
         if (all->at[i].awaited && text[0] != 0) {
-            fprintf(out, "  never held: %s\n", text);
+            fprintf(out, "  never %s: %s\n", all->at[i].hit ? "held" : "reached", text);
         }
         unnamed += all->at[i].awaited && text[0] == 0 ? 1 : 0;
     }
     if (unnamed > 0) {
-        fprintf(out, "  never held: %u more\n", unnamed);
+        fprintf(out, "  never held or reached: %u more\n", unnamed);
     }
 }
 

@@ -116,14 +116,20 @@ def assertion(kind, message, condition, hit=True, must_hit=True, file='$ANTITHES
 
 def assertions():
     harmless = (assertion('always', 'holds', True) + assertion('always', 'declared', False, hit=False) +
+                assertion('always', 'optional', False, hit=False, must_hit=False) +
+                assertion('always', 'late', False, hit=False) + assertion('always', 'late', True) +
                 assertion('reachability', 'avoided', False, hit=False, must_hit=False) +
                 assertion('reachability', 'missed', False, hit=False) + assertion('sometimes', 'never', False) +
                 assertion('sometimes', 'rare', False) +
                 '[ $(od -An -N1 -tu1 /dev/urandom) -lt 99 ] && ' + assertion('sometimes', 'rare', True) + 'sleep 999')
     expect_text('the summary', search(text=harmless, code=0),
-                'assertions: 3 hit, of the 6 .*\n.*"missed" at a.go:7\n.*"never" at a.go:7\n(?!.*rare)')
+                'assertions: 4 hit, of the 8 .*\n  never reached: Always "declared" at a.go:7\n'
+                '  never reached: .*"missed" at a.go:7\n  never held: .*"never" at a.go:7\n(?!.*rare)')
     expect('shards', merged(text=harmless)['assertions'],
            objects(search('--json', text=harmless, code=0))[-1]['assertions'])
+    catalogue = ''.join(assertion('always', f'rule {i} {"is long " * 12}', False, hit=False) for i in range(500))
+    expect_text('a long catalogue', search(text=catalogue + assertion('sometimes', 'last', False) + 'sleep 999',
+                                           seeds='1..1', code=0), 'never held: Sometimes "last"')
     for text in (assertion('always', 'rule 1', False), assertion('reachability', 'rule 1', False, must_hit=False),
                  assertion('always', 'rule 1', False, file='$ANTITHESIS_OUTPUT_DIR/sdk.jsonl'),
                  assertion('always', 'rule 1', False, file='/dev/stderr')):

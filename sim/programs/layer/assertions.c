@@ -140,7 +140,7 @@ static void take_assertion(struct run *run, uint32_t process, const struct json_
         .id = hash_bytes(json_member(assertion, "id").text,
                          hash_bytes(json_member(assertion, "message").text, 0)),
         .hit = hit,
-        .awaited = of_place ? wanted && !hit : span_is(type, "sometimes") && !(hit && holds)};
+        .awaited = span_is(type, "sometimes") ? !(hit && holds) : wanted && !hit};
     char room[RUN_STORY_TEXT_BYTES];
     struct text text;
 

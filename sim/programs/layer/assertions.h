@@ -6,13 +6,13 @@
 #include "base/text.h"
 
 #define ASSERTIONS_MAX        2048u
-#define ASSERTIONS_TEXT_BYTES 32768u
+#define ASSERTIONS_TEXT_BYTES 131072u /* most are awaited at first, since SDKs declare them */
 
 struct assertion {
     uint64_t id;      /* a hash */
     uint32_t text_at; /* in `texts`: its message and location; 0 if they are not kept */
     bool hit;
-    bool awaited;    /* a `sometimes` or `reachable` that has not held */
+    bool awaited;    /* it must be reached and was not, or is a `sometimes` that has not held */
     bool is_command; /* it stands for a test command, which must succeed once */
 };
 /* It has no pointers, so that a worker process can return it. */
