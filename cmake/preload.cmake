@@ -1,16 +1,23 @@
-# Builds the library that is preloaded into unmodified programs, as the array in preload_header. The program `terrarium`
-# contains it, and so needs no installed file. It runs in other programs, so none of this build's flags apply to it.
+# Builds the libraries that run inside unmodified programs, as arrays in the headers of preload_header. The program `terrarium`
+# contains them, and so needs no installed file. They run in other programs, so none of this build's flags apply to them.
 if(CMAKE_SCRIPT_MODE_FILE)
-  file(READ ${LIBRARY} bytes HEX)
+  file(READ ${NAME}.so bytes HEX)
   string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
-  file(WRITE ${OUT} "static const unsigned char locks_library[] = {${bytes}};\n")
+  file(WRITE ${OUT} "static const unsigned char ${NAME}_library[] = {${bytes}};\n")
   return()
 endif()
 
-set(preload_header ${CMAKE_CURRENT_BINARY_DIR}/include/sim/programs/locks_library.h)
-file(GLOB preload_source CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/sim/programs/preload/*.c)
-add_custom_command(OUTPUT ${preload_header}
-  COMMAND ${CMAKE_C_COMPILER} -O2 -Wall -Wextra -shared -fPIC -nostdlib -fno-stack-protector -fno-strict-aliasing -s
-          -Wl,-z,noseparate-code,-z,norelro -I${CMAKE_SOURCE_DIR} -o locks.so ${preload_source}
-  COMMAND ${CMAKE_COMMAND} -DLIBRARY=locks.so -DOUT=${preload_header} -P ${CMAKE_CURRENT_LIST_FILE}
-  DEPENDS ${preload_source} ${CMAKE_SOURCE_DIR}/sim/programs/tracer/shared.h)
+function(preload_library name sources)
+  set(header ${CMAKE_CURRENT_BINARY_DIR}/include/sim/programs/${name}_library.h)
+  list(TRANSFORM sources PREPEND ${CMAKE_SOURCE_DIR}/sim/programs/preload/)
+  add_custom_command(OUTPUT ${header}
+    COMMAND ${CMAKE_C_COMPILER} -O2 -Wall -Wextra -shared -fPIC -nostdlib -fno-stack-protector -fno-strict-aliasing -s
+            -Wl,-z,noseparate-code,-z,norelro ${ARGN} -I${CMAKE_SOURCE_DIR} -o ${name}.so ${sources}
+    COMMAND ${CMAKE_COMMAND} -DNAME=${name} -DOUT=${header} -P ${CMAKE_CURRENT_FUNCTION_LIST_FILE}
+    DEPENDS ${sources} ${CMAKE_SOURCE_DIR}/sim/programs/tracer/shared.h)
+  set(preload_header ${preload_header} ${header} PARENT_SCOPE)
+endfunction()
+
+preload_library(locks "locks.c;lookup.c;random_device.c")
+# With `-z now`, a static program fails to load it at once, and its SDK falls back to a file.
+preload_library(voidstar voidstar.c -Wl,-soname,libvoidstar.so,-z,now)

@@ -38,6 +38,7 @@
     X(MIXED_FILE_SYSTEMS, "0.7", "A disk has the weakest rules of ext4, XFS and Btrfs at once.") \
     X(NO_IPV6_SOCKETS, "0.7", "A socket of the family `AF_INET6` cannot be created.")            \
     X(LATE_DISK_FAULTS, "0.7", "A disk fault that is aimed `before` a write begins after it.")   \
+    X(HOST_SDK_LIBRARY, "0.7", "`libvoidstar.so` is not replaced, and may discard assertions.")  \
     X(HOST_SETTINGS, "0.7", "Listings, limits, addresses and files in `/etc` depend on the host.")
 
 enum quirk {

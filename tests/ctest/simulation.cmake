@@ -183,6 +183,9 @@ programs_test(assertions.sdks programs 120 groups.py go_sdk python_sdk rust_sdk)
 programs_test(threads simulation 20 threads.py in_c stall_line shrinking loops own_preload resumed incidental_calls clock
               print_triggers random_device)
 programs_test(threads.languages programs 250 threads.py in_c in_go in_python in_java LONG)
+programs_test(instrumented simulation 12 instrumented.py assertions static_program races spin_locks loops)
+programs_test(instrumented.long programs 280 instrumented.py races searches spin_locks loops compilers in_cpp in_rust
+              with_musl with_guards LONG)
 programs_test(regressions simulation 15 regressions.py needs commands early_crash notes)
 programs_test(fixes simulation 30 fixes.py)
 programs_test(shrinking simulation 8 shrinking.py episodes renamed_nodes blamed_server endless_outage failed_start checker

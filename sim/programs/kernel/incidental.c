@@ -12,11 +12,19 @@
 /* A thread that makes more of them in a row is probably polling. */
 #define INCIDENTAL_MAX 20000u
 
+/* This also notices the SDKs' library, so that other paths need not be read a second time. */
 static bool is_off_disk(struct thread *thread, int folder, uint64_t at)
 {
     char path[PATH_BYTES];
 
-    return paths_resolve(thread, folder, at, path) != 0 || !path_begins(path, PROGRAM_DISK);
+    if (paths_resolve(thread, folder, at, path) != 0) {
+        return true;
+    }
+    if (path_begins(path, PROGRAM_DISK)) {
+        return false;
+    }
+    thread->now.names_library = sdk_library_is_at(thread->kernel, path);
+    return true;
 }
 
 /* A file of the host, or the log of the program. */
@@ -72,6 +80,8 @@ static bool is_of_incidental_kind(struct thread *thread)
     case SYS_gettimeofday:
     case SYS_time:
         return clocks_read_is_free(thread, CLOCK_REALTIME);
+    case SYS_sched_yield:
+        return sdk_library_sends(thread);
     case SYS_execve:
     case SYS_statx:
     case SYS_faccessat2:
@@ -101,6 +111,9 @@ bool incidental_spend(struct thread *thread)
 
 bool incidental_call(struct thread *thread)
 {
+    if (blocks_is_at_one(thread)) { /* it does not end a row of such calls */
+        return false;
+    }
     if (kernel_has_quirk(thread->kernel, QUIRK_ALL_CALLS_TAKE_TIME) ||
         !is_of_incidental_kind(thread)) {
         thread->incidental_count = 0;

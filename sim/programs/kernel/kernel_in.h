@@ -164,6 +164,16 @@ struct waited {
     struct object *object;
     uint32_t events;
 };
+/* The work of an instrumented thread since its last system call (blocks.c). */
+struct stretch {
+    uint64_t count, stop_at;   /* in basic blocks */
+    uint64_t preempt_at;       /* 0: not chosen yet; NEVER: none, or at one of `sites` */
+    struct shared_sites sites; /* the other way to place a preemption */
+    uint32_t preemptions, slices;
+    bool stalls;         /* at that preemption */
+    bool spins;          /* its last slice has ended in an earlier state */
+    uint64_t states[16]; /* hashes, from the ends of its last slices */
+};
 struct thread {
     struct list link;
     struct kernel *kernel;
@@ -190,6 +200,11 @@ struct thread {
     uint64_t spin_rounds;      /* its turns in that loop */
     bool stalls_at_lock;       /* in this turn */
     bool signalled;            /* a signal may be pending for it */
+    struct {
+        struct stretch now;
+        uint64_t usual;      /* the length of its stretches */
+        uint64_t locks_left; /* while it is stopped at a block; else 0 */
+    } blocks;
     struct waited *waited;
     uint32_t waited_count, waited_room;
     struct {               /* cleared for each call */
@@ -197,6 +212,7 @@ struct thread {
         bool timed;        /* deadline_ns is set */
         bool follows_wall; /* that deadline is a time of day */
         bool polled, read_clock;
+        bool names_library; /* see sdk_library_is_at */
         bool announced;     /* see volume_announce */
         bool woken, shared; /* by a futex call */
         uint32_t bits;
@@ -263,6 +279,7 @@ struct kernel {
     uint64_t unlocks;    /* calls that may have released a lock on a file */
     bool has_refused;    /* the call that is being handled */
     bool has_locks;
+    bool has_blocks; /* instrumented code has run */
     bool has_doomed;
     bool has_spinners;
     bool frozen;  /* its clocks stand still */
@@ -377,6 +394,28 @@ void stalls_update(struct kernel *kernel);
 void stalls_offer(struct thread *thread);
 /* The value of tracer_shared.locks_left for a new turn, or for one that continues with `left`. */
 uint64_t stalls_allow_locks(struct thread *thread, bool continues, uint64_t left);
+/* Shall the thread stop soon, at a lock or a block? `stalls` tells whether it stalls there. */
+bool stalls_draw_switch(struct thread *thread, bool *stalls);
+/* Every magnitude is about equally likely. The result is at least 1. */
+uint64_t stalls_draw_spread(struct kernel *kernel, uint64_t least, uint64_t most);
+void stalls_begin(struct thread *thread);
+
+/* ---- blocks.c ---- */
+/* Is its last call the yield of a basic block? */
+bool blocks_is_at_one(const struct thread *thread);
+/* Before a thread runs, and after it has stopped. */
+void blocks_lend(struct thread *thread, struct tracer_shared *shared);
+void blocks_take_back(struct thread *thread, const struct tracer_shared *shared);
+
+/* ---- sdk_library.c ---- */
+/* Append its struct tracer_file. */
+void sdk_library_list(const struct kernel *kernel, struct bytes *files);
+/* Does it replace the file with this path? A call that names one goes to sdk_library_handle. */
+bool sdk_library_is_at(const struct kernel *kernel, const char *path);
+int64_t sdk_library_handle(struct thread *thread);
+/* Does the call carry a message of an SDK? sdk_library_receive answers it. */
+bool sdk_library_sends(const struct thread *thread);
+int64_t sdk_library_receive(struct thread *thread);
 
 /* ---- calls.c ---- */
 const char *calls_name(uint64_t number);
@@ -555,6 +594,8 @@ void pipe_close(struct kernel *kernel, struct object *object);
 int64_t pipe_size(struct thread *thread, struct object *object, bool sets);
 /* Does the descriptor look like a terminal to the thread? Any other output looks like a pipe. */
 bool output_is_terminal(const struct thread *thread, int descriptor);
+/* Append to the object's line, and report each line that is complete. */
+void output_split(struct thread *thread, struct object *object, struct span bytes);
 void output_write(struct thread *thread, struct object *object, struct span bytes);
 /* Call this before any other write, which may have errors or assertions. `object` may be NULL. */
 void output_overhear(struct thread *thread, struct object *object, const struct transfer *transfer);

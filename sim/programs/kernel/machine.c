@@ -227,7 +227,10 @@ HANDLER(times)
 
 HANDLER(yield)
 {
-    thread->now.polled = true;
+    if (sdk_library_sends(thread)) {
+        return sdk_library_receive(thread);
+    }
+    thread->now.polled = !blocks_is_at_one(thread) || thread->blocks.now.spins;
     thread->kernel->current = NULL;
     return 0;
 }

@@ -61,7 +61,7 @@ static void output_end_line(struct kernel *kernel, struct object *object)
     bytes_clear(&object->in);
 }
 
-static void output_split(struct thread *thread, struct object *object, struct span bytes)
+void output_split(struct thread *thread, struct object *object, struct span bytes)
 {
     struct kernel *kernel = thread->kernel;
 

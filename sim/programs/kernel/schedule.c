@@ -1,8 +1,8 @@
 /* schedule.c - decides which thread runs, and lets threads wait.
  *
- * Threads switch only at system calls, and the seed chooses among those that are ready. Computation
- * takes no simulated time, but each call takes a little, so that a loop that polls the clock
- * ends. Incidental calls are the exception to both (incidental.c). */
+ * Threads switch only at system calls, which locks and basic blocks can add. The seed chooses among
+ * the threads that are ready. Computation takes no simulated time, but each call takes a little, so
+ * that a loop that polls the clock ends. Incidental calls are the exception (incidental.c). */
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/ensure.h"
@@ -294,7 +294,11 @@ static bool thread_answer(struct thread *thread)
         thread->deadline_ns = NEVER;
     }
     kernel->caller = thread;
-    result = thread->now.disk_tag != 0 ? thread->now.result : calls_handle(thread);
+    if (thread->now.disk_tag != 0) {
+        result = thread->now.result;
+    } else {
+        result = thread->now.names_library ? sdk_library_handle(thread) : calls_handle(thread);
+    }
     kernel->caller = NULL;
     if (result == CALL_GONE) {
         return false;
@@ -311,7 +315,9 @@ static bool thread_answer(struct thread *thread)
     thread_unwatch(thread);
     thread->has_call = false;
     thread->deadline_ns = NEVER;
-    if (!thread->continues && !thread_reads_for_free(thread, polled)) {
+    /* A stop in the middle of a computation does not end a row of polls. */
+    if (!thread->continues && (polled || !blocks_is_at_one(thread)) &&
+        !thread_reads_for_free(thread, polled)) {
         thread_count_poll(thread, polled);
     }
     /* With the other two results, Linux has yet to complete the call. */
@@ -350,6 +356,7 @@ static bool thread_run(struct thread *thread)
 
     clocks_lend(thread, shared);
     shared->locks_left = stalls_allow_locks(thread, thread->continues, shared->locks_left);
+    blocks_lend(thread, shared);
     thread->deadline_ns = NEVER;
     thread->signalled = false; /* it takes its pending signals now */
     stop = tracee_run(thread->tracee, &thread->call);
@@ -362,6 +369,7 @@ static bool thread_run(struct thread *thread)
         clocks_charge(kernel);
     }
     thread_spend(thread, kernel->now_ns - start_ns);
+    blocks_take_back(thread, shared);
     crashes_notice(thread);
     thread_note_spin(thread, stop == TRACEE_SPINS);
     if (tracee_has_run_long(thread->tracee) && kernel->threads.next != kernel->threads.prev) {

@@ -41,8 +41,7 @@ static bool draw_stall(struct kernel *kernel, uint64_t halves)
            rand_below(&kernel->stalling, 2 * PPM) < halves * kernel->stalls.rate_ppm;
 }
 
-/* Every magnitude is about equally likely. The result is at least 1. */
-static uint64_t draw_spread(struct kernel *kernel, uint64_t least, uint64_t most)
+uint64_t stalls_draw_spread(struct kernel *kernel, uint64_t least, uint64_t most)
 {
     uint64_t octaves = 1;
 
@@ -60,10 +59,11 @@ static bool is_at_lock(const struct thread *thread)
     return thread->call.number == SYS_sched_yield && arg(thread, 0) == SHARED_LOCK_YIELD;
 }
 
-static void stall(struct thread *thread)
+void stalls_begin(struct thread *thread)
 {
     struct kernel *kernel = thread->kernel;
-    const uint64_t time_us = draw_spread(kernel, kernel->stalls.least_us, kernel->stalls.most_us);
+    const uint64_t time_us =
+        stalls_draw_spread(kernel, kernel->stalls.least_us, kernel->stalls.most_us);
     char name[TRACEE_NAME_BYTES];
     char room[160];
     struct text text;
@@ -76,6 +76,8 @@ static void stall(struct thread *thread)
     text_quoted(&text, span_text(name));
     if (is_at_lock(thread)) {
         text_str(&text, ") stalls at a lock");
+    } else if (blocks_is_at_one(thread)) {
+        text_str(&text, ") stalls at a basic block");
     } else {
         text_format(&text, ") stalls %s %s", thread->has_call ? "before" : "after",
                     calls_name(thread->call.number));
@@ -85,10 +87,23 @@ static void stall(struct thread *thread)
 
 void stalls_offer(struct thread *thread)
 {
+    if (blocks_is_at_one(thread)) { /* blocks.c has decided */
+        return;
+    }
     if ((thread->stalls_at_lock && thread->has_call && is_at_lock(thread)) ||
         draw_stall(thread->kernel, 1)) {
-        stall(thread);
+        stalls_begin(thread);
     }
+}
+
+bool stalls_draw_switch(struct thread *thread, bool *stalls)
+{
+    struct kernel *kernel = thread->kernel;
+
+    *stalls = draw_stall(kernel, 6); /* most turns end before they reach that place */
+    return *stalls || (kernel->lock_switch_one_in > 0 &&
+                       rand_below(&kernel->stalling, kernel->lock_switch_one_in) == 0 &&
+                       thread_has_rival(thread));
 }
 
 uint64_t stalls_allow_locks(struct thread *thread, bool continues, uint64_t left)
@@ -96,14 +111,12 @@ uint64_t stalls_allow_locks(struct thread *thread, bool continues, uint64_t left
     struct kernel *kernel = thread->kernel;
     const uint64_t few = 1u << LOCKS_FEW_BITS;
 
+    if (thread->blocks.locks_left > 0) {
+        return thread->blocks.locks_left;
+    }
     if (continues) {
         return left > 0 && left <= few ? left : LOCKS_IN_A_LOOP;
     }
-    thread->stalls_at_lock = draw_stall(kernel, 6); /* most turns end before they reach that lock */
-    if (thread->stalls_at_lock || (kernel->lock_switch_one_in > 0 &&
-                                   rand_below(&kernel->stalling, kernel->lock_switch_one_in) == 0 &&
-                                   thread_has_rival(thread))) {
-        return draw_spread(kernel, 1, few);
-    }
-    return LOCKS_IN_A_LOOP;
+    return stalls_draw_switch(thread, &thread->stalls_at_lock) ? stalls_draw_spread(kernel, 1, few)
+                                                               : LOCKS_IN_A_LOOP;
 }

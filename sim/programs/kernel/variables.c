@@ -86,4 +86,5 @@ void variables_list_files(const struct kernel *kernel, struct bytes *files)
     if (!kernel_has_quirk(kernel, QUIRK_NO_ASSERTION_FILES)) {
         bytes_raw(files, &folder, sizeof(folder));
     }
+    sdk_library_list(kernel, files);
 }

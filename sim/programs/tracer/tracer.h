@@ -103,6 +103,8 @@ void tracee_return(struct tracee *tracee, int64_t result);
 /* Let Linux execute the call now, or another one in its place. It must not block. */
 int64_t tracee_execute(struct tracee *tracee);
 int64_t tracee_substitute(struct tracee *tracee, const struct tracee_call *call);
+/* Substitute a call of `open`, with a path of fewer than 32 bytes. */
+int64_t tracee_open(struct tracee *tracee, const char *path, int flags);
 /* After it has been executed: make the thread repeat its call. */
 void tracee_repeat(struct tracee *tracee);
 /* End the call because a signal is pending. With `restart`, SA_RESTART applies. */
