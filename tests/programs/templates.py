@@ -19,13 +19,14 @@ def put(path, body):
     Path(path).chmod(0o755)
 
 
-def write(commands, lines='', entry=f'{READY}\n{IDLE}', programs='', cluster='nodes=1'):
+def write(commands, lines='', entry=f'{READY}\n{IDLE}', programs='', cluster='nodes=1',
+          node='sh -c "echo up; exec sleep 99999"'):
     """`commands` has the text of each script, by its path below the folder of the client's templates."""
     shutil.rmtree('tests', ignore_errors=True)
     for name, body in commands.items():
         put(Path('tests', name if '/' in name else 'main/' + name), body)
     put('entry.sh', entry)
-    Path('test.programs').write_text('node = sh -c "echo up; exec sleep 99999"\nclient = {here}/entry.sh\n'
+    Path('test.programs').write_text(f'node = {node}\nclient = {{here}}/entry.sh\n'
                                      'client.tests = {here}/tests\n' + programs)
     # The idle server owes nothing, but the commands do, because they have a line of their own.
     own = '' if re.search('(?m)^tests', lines) else 'tests\n'
@@ -178,7 +179,7 @@ def searches():
     ask = 'bash -c "read -r -t 1 line </dev/tcp/n1/7000"'
     commands = {'parallel_driver_ask': f'{ask} || {{ echo "error: no reply" >&2; exit 1; }}', 'anytime_idle': ':',
                 'serial_driver_idle': ':'}
-    write(commands, 'tests every=1s\nrun 3s', programs=f'n1 = {PYTHON} -IS {{here}}/server.py\n',
+    write(commands, 'tests every=1s\nrun 3s', node=f'{PYTHON} -IS {{here}}/server.py',
           entry=f'sleep 1\n{READY}\n{IDLE}')
     search = ('fuzz', *FILES, '--profile', 'crash', '--seeds', '1..6', '--findings', '1')
     output = sim(*search, '--save', 'found', code=1)
