@@ -2,14 +2,17 @@
 
 #define INIT_MARK PARTS_DATA "/.initialised"
 
-const char *const part_words[PART_ACTION + 1] = {"file",    "file",     "init",  "form",
-                                                 "prepare", "tests",    "leave", "join",
-                                                 "next",    "rollback", "action"};
+const char *const part_words[PART_ACTION + 1] = {
+    "file",  "file",  "init",  "form",      "prepare", "tests",    "root",        "disk",
+    "share", "copy",  "user",  "directory", "names",   "address",  "environment", "after",
+    "once",  "ready", "leave", "join",      "next",    "rollback", "action"};
 
 bool parts_have_steps(const struct programs *programs)
 {
     for (uint32_t i = 0; i < programs->part_count; i++) {
-        if (programs->parts[i].kind != PART_FILE && programs->parts[i].kind < PART_LEAVE) {
+        const enum part_kind kind = programs->parts[i].kind;
+
+        if ((kind != PART_FILE && kind < PART_ROOT) || kind == PART_AFTER || kind == PART_READY) {
             return true;
         }
     }
@@ -48,21 +51,15 @@ static const struct program_command *next_part(const struct parts_owner *owner, 
     return NULL;
 }
 
-static const struct program_command *first_part(const struct parts_owner *owner,
-                                                enum part_kind kind)
+const struct program_command *parts_find(const struct parts_owner *owner, enum part_kind kind)
 {
     return next_part(owner, kind, &(uint32_t){0});
 }
 
 bool parts_have_step(const struct parts_owner *owner, enum part_kind kind)
 {
-    return first_part(owner, kind) != NULL ||
-           (kind == PART_INIT && first_part(owner, PART_DATA) != NULL);
-}
-
-const struct program_command *parts_find_tests(const struct parts_owner *owner)
-{
-    return first_part(owner, PART_TESTS);
+    return parts_find(owner, kind) != NULL ||
+           (kind == PART_INIT && parts_find(owner, PART_DATA) != NULL);
 }
 
 /* ---- the script ---- */
@@ -71,6 +68,7 @@ const struct program_command *parts_find_tests(const struct parts_owner *owner)
 struct script {
     struct bytes text, words;
     uint32_t argument_count;
+    bool has_root; /* so the paths and variables of the simulator's machine do not apply */
 };
 
 static void put(struct script *script, const char *text)
@@ -110,15 +108,18 @@ static void put_files(struct script *script, const struct parts_owner *owner, en
 static void put_exec(struct script *script, const struct program_command *command)
 {
     put(script, "exec");
-    put_argument(script, command->path);
+    put_argument(script, script->has_root ? command->words[0] : command->path);
     put_arguments(script, command->words + 1);
 }
 
 /* The standard input and output may carry the messages of the main command. */
 static void put_step(struct script *script, const struct program_command *step)
 {
-    put(script, "(export");
-    put_arguments(script, step->environment);
+    put(script, script->has_root && step->own_variables == 0 ? "(:" : "(export");
+    for (uint32_t i = 0;
+         step->environment[i] != NULL && (!script->has_root || i < step->own_variables); i++) {
+        put_argument(script, step->environment[i]);
+    }
     put(script, "; ");
     put_exec(script, step);
     put(script, ") </dev/null >&2");
@@ -128,7 +129,7 @@ static void put_prepare(struct script *script, const struct parts_owner *owner)
 {
     put(script, "[ -e " PARTS_PREPARED_FILE " ] || { until ");
     if (owner->first) {
-        put_step(script, first_part(owner, PART_PREPARE));
+        put_step(script, parts_find(owner, PART_PREPARE));
         put(script, "; do /bin/sleep 1; done; echo '" PARTS_PREPARE_DONE "' >&2; }\n");
     } else {
         put(script, "read -r line; [ \"$line\" = '" PARTS_PREPARE_DONE "' ]; do :; done; }\n");
@@ -138,7 +139,7 @@ static void put_prepare(struct script *script, const struct parts_owner *owner)
 /* The mark is on the disk, so the step runs again after a wipe or an interruption. */
 static void put_init(struct script *script, const struct parts_owner *owner)
 {
-    const struct program_command *step = first_part(owner, PART_INIT);
+    const struct program_command *step = parts_find(owner, PART_INIT);
 
     put(script, "if [ ! -e " INIT_MARK " ]; then\n");
     put_files(script, owner, PART_DATA);
@@ -161,13 +162,14 @@ static void put_form(struct script *script, const struct program_command *step)
 const struct program_command *parts_wrap(struct mem *mem, const struct program_command *command,
                                          const struct parts_owner *owner)
 {
-    const struct program_command *form = first_part(owner, PART_FORM);
+    const struct program_command *form = parts_find(owner, PART_FORM);
     const char *const head[] = {"sh", "-c", NULL /* the script */, "terrarium"};
-    struct script script = {0};
+    const struct program_command *root = parts_find(owner, PART_ROOT);
+    struct script script = {.has_root = root != NULL && root->words[0] != NULL};
     struct program_command *whole;
     const char **words;
 
-    if (form == NULL && first_part(owner, PART_FILE) == NULL &&
+    if (form == NULL && parts_find(owner, PART_FILE) == NULL &&
         !parts_have_step(owner, PART_INIT) && !parts_have_step(owner, PART_PREPARE)) {
         return command;
     }

@@ -26,6 +26,18 @@ enum part_kind {
     PART_FORM,
     PART_PREPARE,
     PART_TESTS, /* the words of its command are a folder, and then the paths of its test commands */
+    PART_ROOT,  /* from here on, the words of its command describe the host: see hosts.h */
+    PART_DISK,
+    PART_SHARE,
+    PART_COPY,
+    PART_USER,
+    PART_DIRECTORY,
+    PART_HOST_NAMES,
+    PART_ADDRESS,
+    PART_ENVIRONMENT,
+    PART_AFTER,
+    PART_ONCE,
+    PART_READY,
     PART_LEAVE, /* from here on, they are for an operator: see actions.h */
     PART_JOIN,
     PART_NEXT,
@@ -46,12 +58,12 @@ struct parts_owner {
     const char *process, *group;
     bool first; /* of its group, so it runs the group's steps `prepare` and `form` */
 };
-/* Does any command have a step, or a file in {data}? */
+/* Does any command have a step, a file in {data}, tests, a health check or a place in an order? */
 bool parts_have_steps(const struct programs *programs);
 /* Does the process run this step, or for PART_PREPARE run it or wait for it? */
 bool parts_have_step(const struct parts_owner *owner, enum part_kind kind);
-/* Its entry `tests`; NULL if it has none. */
-const struct program_command *parts_find_tests(const struct parts_owner *owner);
+/* Its first entry of this kind; NULL if it has none. */
+const struct program_command *parts_find(const struct parts_owner *owner, enum part_kind kind);
 /* The command that runs the parts and then `command`, which is returned if there are none. Its
  * placeholders are not filled in yet. NULL when out of memory. */
 const struct program_command *parts_wrap(struct mem *mem, const struct program_command *command,

@@ -1,7 +1,7 @@
 #include "sim/programs/programs.h"
 
 #include "base/array.h"
-#include "sim/programs/parts.h"
+#include "sim/programs/hosts.h"
 #include "sim/world/twin.h"
 
 #include <strings.h>
@@ -54,6 +54,12 @@ const struct program_command *programs_find(const struct programs *programs, str
         }
     }
     return NULL;
+}
+
+uint32_t programs_address(const struct program_hosts *hosts, uint32_t process)
+{
+    return process >= GUEST_PROCESS_MAX || hosts->at[process] == NULL ? host_usual_address(process)
+                                                                      : hosts->at[process]->address;
 }
 
 void programs_put_end(uint64_t code, struct text *text)
@@ -208,6 +214,15 @@ static char *fill_features(struct guest_run *run, const struct programs *program
     return table[0].value.len == 0 ? word : fill_word(run->mem, programs, word, table);
 }
 
+static char *fill_braces(struct guest_run *run, const struct programs *programs, char *word)
+{
+    const struct program_placeholder table[] = {{PROGRAM_BRACE, span_text("{"), NULL}, {0}};
+
+    return word == NULL || strstr(word, PROGRAM_BRACE) == NULL
+               ? word
+               : fill_word(run->mem, programs, word, table);
+}
+
 /* Does the text end inside a list with a separator, as "{peers(" does? */
 static bool ends_in_list(const struct programs *programs, struct span text,
                          const struct program_placeholder *table)
@@ -251,7 +266,7 @@ static char **fill_words(struct guest_run *run, const struct programs *programs,
         }
         bytes_u8(&word, 0);
         filled = word.failed ? NULL : fill_word(run->mem, programs, (char *)word.at, placeholders);
-        filled = fill_features(run, programs, filled);
+        filled = fill_braces(run, programs, fill_features(run, programs, filled));
         all.failed = all.failed || filled == NULL;
         while ((piece = strsep(&filled, breaks)) != NULL) {
             bytes_raw(&all, &piece, sizeof(piece));
@@ -273,10 +288,14 @@ const struct program_setup *programs_fill(struct guest_run *run,
         return NULL;
     }
     *whole = *setup;
-    whole->path = command->path;
     whole->words = fill_words(run, setup->programs, command->words, placeholders);
     whole->environment = fill_words(run, setup->programs, command->environment, placeholders);
-    return whole->words == NULL || whole->environment == NULL ? NULL : whole;
+    if (whole->words == NULL || whole->environment == NULL) {
+        return NULL;
+    }
+    /* A command that was not looked up on this machine may have placeholders. */
+    whole->path = command->path == command->words[0] ? whole->words[0] : command->path;
+    return whole;
 }
 
 struct sim_program *programs_make(struct guest_run *run, const struct program_setup *setup)

@@ -29,6 +29,7 @@ struct program_command {
     const char *path;               /* of the executable */
     const char *const *words;       /* with placeholders; ended by NULL */
     const char *const *environment; /* the same */
+    uint32_t own_variables;         /* so many of them were written in the command */
     bool before_39;                 /* PROGRAM_APACHE: its release is older than 3.9 */
 };
 
@@ -55,9 +56,10 @@ struct program_setup {
     const struct programs *programs;
     const char *path;
     char *const *words, *const *environment;
-    const char *tests;    /* the folder of its test templates, or NULL */
-    bool prints_messages; /* its standard output is not a log */
-    bool has_pipes;       /* its outputs are pipes instead of terminals */
+    const struct program_host *host; /* see hosts.h; may be NULL */
+    const char *tests;               /* the folder of its test templates, or NULL */
+    bool prints_messages;            /* its standard output is not a log */
+    bool has_pipes;                  /* its outputs are pipes instead of terminals */
     /* The folder of each enum file_dir, with a slash at the end; NULL if the program has none. */
     const char *folders[DIR_CONF + 1];
     /* Set the files that exist at each start unless the disk has them, and return their number. The
@@ -67,6 +69,17 @@ struct program_setup {
     /* The set-up that replaces this one at each start; NULL when out of memory. May be NULL. */
     const struct program_setup *(*renew)(struct guest_run *run, uint32_t process);
 };
+
+/* What the programs of a world know about each other. */
+struct program_hosts {
+    const struct program_host *at[GUEST_PROCESS_MAX]; /* by process; may be NULL */
+    bool has_addresses;                               /* some differ from the usual ones */
+    bool has_store;                                   /* see tracer/root.c */
+    int store;
+    int64_t store_ns; /* the real time of its creation */
+};
+/* In host byte order. */
+uint32_t programs_address(const struct program_hosts *hosts, uint32_t process);
 
 /* What the options of `terrarium` have given. It reaches a run in the traits of its scenario. */
 struct programs {
@@ -96,6 +109,7 @@ const struct program_command *programs_find(const struct programs *programs, str
 const char *programs_feature_name(const char *what);
 /* Has the user accepted that the model lacks it? */
 bool programs_accept(const struct programs *programs, const char *what);
+#define PROGRAM_BRACE "{brace}" /* becomes a brace that begins no placeholder */
 struct program_placeholder {
     const char *name; /* "{hosts}"; NULL ends a table */
     struct span value;

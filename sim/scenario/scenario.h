@@ -368,6 +368,9 @@ bool scn_read_time(struct span text, bool sign, int64_t *time_us);
 void scenario_cluster_values(const struct scenario *scenario, struct guest_value *values);
 /* An option of the cluster line; NULL if the guest has no such option. */
 const struct scn_arg *scenario_cluster_option(const struct scenario *scenario, const char *name);
+/* The name of the command that a server of `cluster programs` shares with its group: "node",
+ * "servers" for ZooKeeper, "others", or the name of a group. */
+struct span scenario_group_of(const struct scenario *scenario, struct span server);
 bool scn_guest_has_role(const struct guest *guest, const char *name);
 /* A time with the largest unit that needs no fraction: 1500ms, 2s. */
 void scenario_print_time(struct text *out, int64_t time_us);

@@ -48,8 +48,9 @@ struct sim_program {
     void (*step)(struct sim_program *program, const struct input *in, struct fx *fx);
     /* The process has ended, or the world is being closed. May be called twice. */
     void (*end)(struct sim_program *program);
-    uint64_t resumed_us;                 /* the world sets it; 0: never */
-    const struct sim_refusals *refusals; /* may be NULL */
+    void (*close)(struct sim_program *program); /* after the last `end`; may be NULL */
+    uint64_t resumed_us;                        /* the world sets it; 0: never */
+    const struct sim_refusals *refusals;        /* may be NULL */
     /* How many more connections from that port of another host fit into the listener's backlog. */
     int64_t (*backlog_room)(struct sim_program *program, uint16_t port, uint16_t peer_port);
 };

@@ -117,6 +117,11 @@ void sim_close(struct sim *sim)
                 sim->processes[i]->program->end(sim->processes[i]->program);
             }
         }
+        for (uint32_t i = 0; i < sim->process_count; i++) {
+            if (sim->processes[i]->program != NULL && sim->processes[i]->program->close != NULL) {
+                sim->processes[i]->program->close(sim->processes[i]->program);
+            }
+        }
         isolate_close(sim);
         sim_buggify_close(sim);
         arena_close(sim->arena, sim->process_count);

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/personality.h>
@@ -29,7 +30,8 @@ static _Noreturn void give_up(const char *what)
     int error = errno;
 
     text_init(&text, room, sizeof(room));
-    text_format(&text, "%s: %s%s", what, strerror(error),
+    text_quoted(&text, span_text(what)); /* it may be a path of the user */
+    text_format(&text, ": %s%s", strerror(error),
                 error == EPERM || error == EACCES ? TRACER_REMEDY : "");
     _exit(write(CHANNEL, room, text.len) < 0 ? 2 : 1);
 }
@@ -95,9 +97,44 @@ static void reset_process(const struct tracer_launch *launch, int channel)
 
 /* ---- the processes of the program ---- */
 
+static bool is_executable(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && access(path, X_OK) == 0;
+}
+
+static const char *find_command(const struct tracer_launch *launch, const char *name,
+                                char room[PATH_MAX])
+{
+    const char *folders = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+    if (strchr(name, '/') != NULL) {
+        return access(name, F_OK) == 0 ? name : NULL;
+    }
+    for (char *const *variable = launch->environment; *variable != NULL; variable++) {
+        folders = strncmp(*variable, "PATH=", 5) == 0 ? *variable + 5 : folders;
+    }
+    for (size_t len; *folders != 0; folders += folders[len] == 0 ? len : len + 1) {
+        struct text path;
+
+        len = strcspn(folders, ":");
+        text_init(&path, room, PATH_MAX);
+        text_format(&path, "%.*s/%s", (int)len, folders, name);
+        if (is_executable(room)) {
+            return room;
+        }
+    }
+    errno = ENOENT;
+    return NULL;
+}
+
 static _Noreturn void run_command(const struct tracer_launch *launch,
                                   const struct tracer_command *command)
 {
+    const char *folder = launch->root != NULL ? launch->root->directory : command->folder;
+    char room[PATH_MAX];
+    const char *path;
     const char *failed;
     sigset_t none;
 
@@ -108,8 +145,15 @@ static _Noreturn void run_command(const struct tracer_launch *launch,
         (void)socket(AF_UNIX, SOCK_STREAM, 0);
     }
     /* A signal to the group of a further process must not reach the program. */
-    if (command->folder != NULL && (setsid() < 0 || chdir(command->folder) != 0)) {
+    if ((command->folder != NULL && setsid() < 0) || (folder != NULL && chdir(folder) != 0)) {
         give_up("entering the working directory");
+    }
+    if (launch->root != NULL && !root_become_user(launch->root)) {
+        give_up("changing its user, which needs that id in the user namespace");
+    }
+    path = find_command(launch, command->path, room);
+    if (path == NULL) {
+        give_up(command->path);
     }
     if (personality(ADDR_NO_RANDOMIZE) < 0) {
         give_up("turning off address space randomisation");
@@ -118,7 +162,7 @@ static _Noreturn void run_command(const struct tracer_launch *launch,
     if (failed != NULL) {
         give_up(failed);
     }
-    (void)syscall(SYS_execve, command->path, command->words, launch->environment);
+    (void)syscall(SYS_execve, path, command->words, launch->environment);
     _exit(127);
 }
 
@@ -177,12 +221,17 @@ static _Noreturn void serve(const struct tracer_launch *launch)
 _Noreturn void init_run(const struct tracer_launch *launch, const struct mounts_plan *plan,
                         struct init_identity identity, int channel)
 {
+    const int error = launch->root == NULL || root_join_store(launch->root) ? 0 : errno;
     const char *failed;
     char go;
 
     reset_process(launch, channel);
     if (read(CHANNEL, &go, 1) != 1) {
         _exit(1);
+    }
+    if (error != 0) {
+        errno = error;
+        give_up("entering the mount namespace of its world");
     }
     if (identity.mapped && (!write_to("/proc/self/setgroups", span_text("deny")) ||
                             !map_identity("/proc/self/uid_map", identity.user) ||

@@ -13,6 +13,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#define NAME_SERVICES "passwd: files\ngroup: files\nhosts: files\n"
+
 static const char *const devices[] = {"/dev/null", "/dev/zero", "/dev/full", "/dev/random",
                                       "/dev/urandom"};
 static const char *const links[][2] = {{"/dev/fd", "/proc/self/fd"},
@@ -76,6 +78,9 @@ static void plan_word(struct mounts_plan *plan, const char *word)
 bool mounts_plan(const struct tracer_launch *launch, struct mounts_plan *plan, struct text *why)
 {
     plan->kept_count = 0;
+    if (launch->root != NULL) {
+        return true;
+    }
     if (getcwd(plan->folder, sizeof(plan->folder)) == NULL) {
         text_format(why, "cannot be started: the working directory: %s", strerror(errno));
         return false;
@@ -96,7 +101,7 @@ bool mounts_plan(const struct tracer_launch *launch, struct mounts_plan *plan, s
 
 /* ---- files ---- */
 
-static bool make_folders(const char *path)
+bool mounts_make_folders(const char *path)
 {
     char part[PATH_MAX];
 
@@ -128,10 +133,10 @@ static bool make_special(const struct tracer_file *file)
                                : mknod(file->path, S_IFSOCK, 0) == 0;
 }
 
-static bool make_file(const struct tracer_file *file)
+bool mounts_make_file(const struct tracer_file *file)
 {
     struct span rest = file->bytes;
-    bool good = make_folders(file->path);
+    bool good = mounts_make_folders(file->path);
     int descriptor;
 
     if (!good || file->path[strlen(file->path) - 1] == '/') {
@@ -161,10 +166,10 @@ static bool set_status(const struct tracer_file *file)
 
 /* ---- mounts ---- */
 
-static int mount_at(const char *source, const char *path, const char *type, unsigned long flags,
-                    const char *options)
+bool mounts_add(const char *source, const char *path, const char *type, unsigned long flags,
+                const char *options)
 {
-    return (int)syscall(SYS_mount, source, path, type, flags, options);
+    return syscall(SYS_mount, source, path, type, flags, options) == 0;
 }
 
 static bool attach(int tree, const char *path)
@@ -173,7 +178,7 @@ static bool attach(int tree, const char *path)
 
     return tree >= 0 && fstat(tree, &status) == 0 &&
            (S_ISDIR(status.st_mode) ? mkdir(path, 0755) == 0
-                                    : make_file(&(struct tracer_file){.path = path})) &&
+                                    : mounts_make_file(&(struct tracer_file){.path = path})) &&
            syscall(SYS_move_mount, tree, "", AT_FDCWD, path, MOVE_MOUNT_F_EMPTY_PATH) == 0 &&
            close(tree) == 0;
 }
@@ -186,7 +191,7 @@ static bool cover(const char *folder, const char *const *paths, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         trees[i] = (int)syscall(SYS_open_tree, AT_FDCWD, paths[i], OPEN_TREE_CLONE | AT_RECURSIVE);
     }
-    if (mount_at("tmpfs", folder, "tmpfs", MS_NOSUID, "size=4g") != 0) {
+    if (!mounts_add("tmpfs", folder, "tmpfs", MS_NOSUID, "size=4g")) {
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -199,8 +204,8 @@ static bool cover(const char *folder, const char *const *paths, uint32_t count)
 
 static bool replace(const char *path, const char *own, struct span bytes)
 {
-    return make_file(&(struct tracer_file){.path = own, .bytes = bytes}) &&
-           mount_at(own, path, NULL, MS_BIND, NULL) == 0;
+    return mounts_make_file(&(struct tracer_file){.path = own, .bytes = bytes}) &&
+           mounts_add(own, path, NULL, MS_BIND, NULL);
 }
 
 static const char *own_path(const char *path, char room[80])
@@ -221,9 +226,10 @@ static void replace_settings(void)
         const struct tracer_file own = {.path = own_path(settings[i].path, room),
                                         .bytes = span_text(settings[i].text),
                                         .mode = settings[i].mode};
-        const int tree = make_file(&own) ? (int)syscall(SYS_open_tree, AT_FDCWD, own.path,
-                                                        OPEN_TREE_CLONE | AT_SYMLINK_NOFOLLOW)
-                                         : -1;
+        const int tree = mounts_make_file(&own)
+                             ? (int)syscall(SYS_open_tree, AT_FDCWD, own.path,
+                                            OPEN_TREE_CLONE | AT_SYMLINK_NOFOLLOW)
+                             : -1;
 
         if (tree >= 0) {
             (void)syscall(SYS_move_mount, tree, "", AT_FDCWD, settings[i].path,
@@ -275,55 +281,90 @@ static bool make_devices(void)
     return good;
 }
 
-static const char *make_private(const struct tracer_launch *launch, const struct mounts_plan *plan)
+static const char *lock_host(void)
 {
     const struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
 
-    if (mount_at(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0) {
+    if (!mounts_add(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL)) {
         return "making the mounts private";
     }
-    if (syscall(SYS_mount_setattr, AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof(read_only)) !=
-        0) {
-        return "making the host's files read-only (this needs Linux 5.12)";
-    }
+    return syscall(SYS_mount_setattr, AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof(read_only)) ==
+                   0
+               ? NULL
+               : "making the host's files read-only (this needs Linux 5.12)";
+}
+
+/* An image keeps its own /run, in which it may have prepared folders. */
+static const char *make_private(const struct tracer_launch *launch, const struct mounts_plan *plan)
+{
     if (!cover_as_planned("/tmp", plan)) {
         return "mounting a private /tmp";
     }
     if (!make_devices()) {
         return "mounting a private /dev";
     }
-    if (!launch->host_run_folder && (!cover_as_planned("/run", plan) ||
-                                     !make_shared_folder("/run/lock") || !cover("/sys", NULL, 0))) {
+    if (launch->root != NULL ? !cover("/sys", NULL, 0)
+                             : !launch->host_run_folder &&
+                                   (!cover_as_planned("/run", plan) ||
+                                    !make_shared_folder("/run/lock") || !cover("/sys", NULL, 0))) {
         return "mounting a private /run and /sys";
     }
     /* Some containers forbid this. The host's /proc then serves the few files that are visible. */
-    (void)mount_at("proc", "/proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL);
+    (void)mounts_add("proc", "/proc", "proc", MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL);
     return NULL;
 }
 
-const char *mounts_make(const struct tracer_launch *launch, const struct mounts_plan *plan)
+static bool replace_names(const struct tracer_launch *launch)
 {
-    const char *failed = make_private(launch, plan);
-
-    if (failed != NULL) {
-        return failed;
-    }
     if (!replace("/etc/hosts", TRACER_OWN_FOLDER "/hosts", launch->hosts)) {
-        return "replacing /etc/hosts";
+        return false;
     }
     (void)replace("/etc/nsswitch.conf", TRACER_OWN_FOLDER "/nsswitch.conf",
-                  span_text("passwd: files\ngroup: files\nhosts: files\n"));
+                  span_text(NAME_SERVICES));
     if (!launch->host_settings) {
         replace_settings();
         (void)replace("/etc/hostname", TRACER_OWN_FOLDER "/hostname", launch->host_name);
     }
-    if (!make_file(
+    return true;
+}
+
+/* A root is writable, and may lack these files or have links in their place. */
+static bool write_names(const struct tracer_launch *launch)
+{
+    const struct tracer_file files[] = {
+        {.path = "/etc/hosts", .bytes = launch->hosts},
+        {.path = "/etc/hostname", .bytes = launch->host_name},
+        {.path = "/etc/nsswitch.conf", .bytes = span_text(NAME_SERVICES)},
+        {.path = settings[0].path, .bytes = span_text(settings[0].text)}};
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(files); i++) {
+        (void)unlink(files[i].path);
+        if (!mounts_make_file(&files[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const char *mounts_make(const struct tracer_launch *launch, const struct mounts_plan *plan)
+{
+    int trees[TRACER_MOUNTS_MAX];
+    const char *failed = launch->root != NULL ? root_enter(launch->root, trees) : lock_host();
+
+    failed = failed != NULL ? failed : make_private(launch, plan);
+    if (failed != NULL) {
+        return failed;
+    }
+    if (!(launch->root != NULL ? write_names : replace_names)(launch)) {
+        return "replacing /etc/hosts";
+    }
+    if (!mounts_make_file(
             &(struct tracer_file){.path = TRACER_CLOCK_FILE, .length = 2ull * TRACER_PAGE}) ||
         chmod(TRACER_CLOCK_FILE, 0666) != 0) { /* the program may change its user */
         return "creating the clock";
     }
     for (uint32_t i = 0; i < launch->file_count; i++) {
-        if (!make_file(&launch->files[i])) {
+        if (!mounts_make_file(&launch->files[i])) {
             return "copying the simulated disk";
         }
     }
@@ -331,6 +372,9 @@ const char *mounts_make(const struct tracer_launch *launch, const struct mounts_
         if (!set_status(&launch->files[i])) {
             return "setting the modes and owners of the simulated disk";
         }
+    }
+    if (launch->root != NULL) {
+        return root_attach(launch->root, trees);
     }
     return chdir(plan->folder) == 0 ? NULL : "entering the working directory";
 }

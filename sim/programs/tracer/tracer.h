@@ -31,7 +31,30 @@ struct tracer_file {
     uint32_t mode, user, group; /* as for chmod and chown, where -1 changes nothing */
     const char *original;       /* NULL, or the earlier file of which this is a hard link */
 };
+#define TRACER_MOUNTS_MAX 48u
+struct tracer_mount {
+    enum {
+        TRACER_COPY,  /* the source is a file or folder of the host, which never changes */
+        TRACER_SHARE, /* it is the name of a folder in the store */
+        TRACER_DISK   /* it is a folder in the private /tmp */
+    } kind;
+    const char *source, *path;
+};
+/* A folder that the program gets in place of the host's files. Its changes go to the store. */
+struct tracer_root {
+    const char *folder, *directory;
+    int store;
+    uint32_t number;                   /* each start with the same number sees the same changes */
+    const struct tracer_mount *mounts; /* in the order in which they are made */
+    uint32_t mount_count;
+    const uint32_t *ids; /* none, or the user, the group and further groups */
+    uint32_t id_count;
+};
+/* A descriptor that keeps the changes of several roots until it is closed; -1 with errno. */
+int tracer_make_store(void);
+
 struct tracer_launch {
+    const struct tracer_root *root; /* may be NULL */
     const char *path;
     char *const *words, *const *environment;
     const struct tracer_file *files; /* of two with the same path, the later one counts */
@@ -48,6 +71,7 @@ struct tracer_launch {
 /* `first` is stopped at its call of execve. Returns NULL on failure, and then sets `why`. */
 struct tracer *tracer_start(const struct tracer_launch *launch, struct tracee **first,
                             struct text *why);
+/* A path without a slash is looked up in the PATH. With a root, its directory applies. */
 struct tracer_command {
     const char *folder, *path; /* its working directory, and its executable */
     const char *const *words;

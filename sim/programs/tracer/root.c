@@ -1,0 +1,256 @@
+/* root.c - gives a program an unpacked image as its root, with its volumes.
+ *
+ * Each world has a *store*: a tmpfs in a mount namespace that only a descriptor keeps alive, so
+ * nothing remains if the simulator is killed. It has the shared volumes, and for each host the
+ * upper layers of its overlays. The image and the user's folders are only lower layers.
+ *
+ * Nothing is created in an image before it has become the root, so its links cannot lead outside.
+ * Apart from tracer_make_store, this runs in init, and must not allocate. */
+#define _GNU_SOURCE
+#include "sim/programs/tracer/tracer_in.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/mount.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/sendfile.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#define STORE        "/sys" /* every Linux has this folder, and no image is kept in it */
+#define DETACH       2      /* MNT_DETACH, whose header conflicts with linux/mount.h */
+#define STORE_PATH   160u
+#define STORE_LIMITS "size=4g,mode=755"
+
+/* ---- the store ---- */
+
+static _Noreturn void fill_descriptor(int store)
+{
+    const int own = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+    const bool good = own >= 0 && mounts_add(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) &&
+                      mounts_add("tmpfs", STORE, "tmpfs", MS_NODEV, STORE_LIMITS) &&
+                      dup3(own, store, O_CLOEXEC) == store;
+    const int error = errno;
+
+    close(own);
+    _exit(good ? 0 : error);
+}
+
+/* The child shares the descriptors, and puts its namespace in the place of one of them. */
+int tracer_make_store(void)
+{
+    const int store = open("/", O_PATH | O_CLOEXEC);
+    const long child = store < 0 ? -1 : syscall(SYS_clone, CLONE_NEWNS | CLONE_FILES, 0, 0, 0, 0);
+    int status = 0;
+    int error = errno;
+
+    if (child == 0) {
+        fill_descriptor(store);
+    }
+    while (child > 0 && waitpid((pid_t)child, &status, __WALL) < 0 && errno == EINTR) {
+    }
+    if (child > 0 && status == 0) {
+        return store;
+    }
+    close(store);
+    errno = child > 0 ? WEXITSTATUS(status) : error;
+    return -1;
+}
+
+/* ---- detached mounts, which survive the change of the root ---- */
+
+static int clone_mount(const char *path, unsigned flags)
+{
+    return (int)syscall(SYS_open_tree, AT_FDCWD, path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | flags);
+}
+
+/* "/sys/3/0upper": a folder or file of the nth mount of this host, where the root is the first. */
+static const char *own_path(const struct tracer_root *root, uint32_t nth, const char *name,
+                            char room[STORE_PATH])
+{
+    struct text text;
+
+    text_init(&text, room, STORE_PATH);
+    text_format(&text, STORE "/%u/%u%s", root->number, nth, name);
+    return room;
+}
+
+static bool take_status(const char *path, const struct stat *like)
+{
+    return (chown(path, like->st_uid, like->st_gid) == 0 || errno == EINVAL) && /* not mapped */
+           chmod(path, like->st_mode & 07777) == 0;
+}
+
+/* The path of the lower layer stays out of the options, in which commas and colons have a meaning.
+ * With xino, each mount would write to the log of Linux. In a user namespace, an overlay cannot use the trusted attributes. */
+static bool mount_overlay(const struct tracer_root *root, uint32_t nth, const char *lower,
+                          char place[STORE_PATH])
+{
+    char upper[STORE_PATH];
+    char work[STORE_PATH];
+    char room[3 * STORE_PATH];
+    struct text options;
+    struct stat status;
+
+    if (chdir(lower) != 0 || stat(".", &status) != 0 ||
+        !mounts_make_folders(own_path(root, nth, "work/", work)) ||
+        !mounts_make_folders(own_path(root, nth, "place/", place)) ||
+        (mkdir(own_path(root, nth, "upper", upper), 0) == 0 && !take_status(upper, &status))) {
+        return false;
+    }
+    text_init(&options, room, sizeof(room));
+    text_format(&options, "lowerdir=.,upperdir=%s,workdir=%s,index=off,xino=off%s", upper, work,
+                setxattr(place, "trusted.probe", "", 0, 0) == 0 ? "" : ",userxattr");
+    return mounts_add("overlay", place, "overlay", MS_NODEV, room);
+}
+
+static bool copy_once(const char *source, const char *copy, const struct stat *status)
+{
+    const struct timespec times[] = {status->st_atim, status->st_mtim};
+    const int to = open(copy, O_WRONLY | O_CREAT | O_EXCL, 0600);
+    const int from = to < 0 ? -1 : open(source, O_RDONLY);
+    ssize_t len = -1;
+
+    if (to < 0) {
+        return errno == EEXIST;
+    }
+    while (from >= 0 && (len = sendfile(to, from, NULL, INT_MAX)) > 0) {
+    }
+    return len == 0 && futimens(to, times) == 0 && close(from) == 0 && close(to) == 0 &&
+           take_status(copy, status);
+}
+
+static int prepare_copy(const struct tracer_root *root, uint32_t nth, const char *source)
+{
+    char place[STORE_PATH];
+    struct stat status;
+    const bool good =
+        stat(source, &status) == 0 &&
+        (S_ISDIR(status.st_mode) ? mount_overlay(root, nth, source, place)
+                                 : copy_once(source, own_path(root, nth, "file", place), &status));
+
+    return good ? clone_mount(place, 0) : -1;
+}
+
+/* Its mode is 0 until the first host has mounted it. */
+static int prepare_share(const char *volume)
+{
+    char room[STORE_PATH];
+    struct text path;
+
+    text_init(&path, room, sizeof(room));
+    text_format(&path, STORE "/shared-%s", volume);
+    return mkdir(room, 0) == 0 || errno == EEXIST ? clone_mount(room, 0) : -1;
+}
+
+/* ---- inside the root ---- */
+
+static bool make_folder(const char *path)
+{
+    return mounts_make_folders(path) && (mkdir(path, 0755) == 0 || errno == EEXIST);
+}
+
+static bool move_to(int tree, const char *path)
+{
+    return syscall(SYS_move_mount, tree, "", AT_FDCWD, path,
+                   MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS) == 0 &&
+           close(tree) == 0;
+}
+
+static bool attach_volume(const struct tracer_mount *mount, int tree)
+{
+    struct stat volume;
+    struct stat covered;
+
+    if (mount->kind == TRACER_DISK) {
+        tree = clone_mount(mount->source, 0);
+    }
+    if (tree < 0 || fstat(tree, &volume) != 0) {
+        return false;
+    }
+    if (!S_ISDIR(volume.st_mode)) {
+        return (access(mount->path, F_OK) == 0 ||
+                mounts_make_file(&(struct tracer_file){.path = mount->path})) &&
+               move_to(tree, mount->path);
+    }
+    return make_folder(mount->path) && stat(mount->path, &covered) == 0 &&
+           move_to(tree, mount->path) &&
+           (mount->kind != TRACER_SHARE || (volume.st_mode & 07777) != 0 ||
+            take_status(mount->path, &covered));
+}
+
+static bool lock_host(void)
+{
+    const struct mount_attr closed = {.attr_set = MOUNT_ATTR_RDONLY};
+    const struct mount_attr opened = {.attr_clr = MOUNT_ATTR_RDONLY};
+
+    return syscall(SYS_mount_setattr, AT_FDCWD, "/", AT_RECURSIVE, &closed, sizeof(closed)) == 0 &&
+           syscall(SYS_mount_setattr, AT_FDCWD, STORE, 0, &opened, sizeof(opened)) == 0;
+}
+
+bool root_join_store(const struct tracer_root *root)
+{
+    return setns(root->store, CLONE_NEWNS) == 0 && unshare(CLONE_NEWNS) == 0;
+}
+
+/* The private /dev and /proc are later made from those of the machine. */
+const char *root_enter(const struct tracer_root *root, int trees[TRACER_MOUNTS_MAX])
+{
+    char place[STORE_PATH];
+    int devices;
+    int processes;
+
+    if (!lock_host()) {
+        return "making the host's files read-only (this needs Linux 5.12)";
+    }
+    if (!mount_overlay(root, 0, root->folder, place)) {
+        return "mounting an overlay on its root";
+    }
+    for (uint32_t i = 0; i < root->mount_count; i++) {
+        const struct tracer_mount *mount = &root->mounts[i];
+
+        trees[i] = mount->kind == TRACER_COPY    ? prepare_copy(root, i + 1, mount->source)
+                   : mount->kind == TRACER_SHARE ? prepare_share(mount->source)
+                                                 : 0;
+        if (trees[i] < 0) {
+            return mount->source;
+        }
+    }
+    devices = clone_mount("/dev", AT_RECURSIVE);
+    processes = clone_mount("/proc", AT_RECURSIVE);
+    if (chdir(place) != 0 || syscall(SYS_pivot_root, ".", ".") != 0 ||
+        syscall(SYS_umount2, ".", DETACH) != 0 || chdir("/") != 0) {
+        return "changing the root";
+    }
+    return make_folder("/tmp") && make_folder("/sys") && make_folder("/etc") &&
+                   make_folder("/dev") && make_folder("/proc") && move_to(devices, "/dev") &&
+                   move_to(processes, "/proc")
+               ? NULL
+               : "creating /tmp, /etc, /dev, /proc and /sys in its root";
+}
+
+const char *root_attach(const struct tracer_root *root, const int trees[TRACER_MOUNTS_MAX])
+{
+    for (uint32_t i = 0; i < root->mount_count; i++) {
+        if (!attach_volume(&root->mounts[i], trees[i])) {
+            return root->mounts[i].path;
+        }
+    }
+    return make_folder(root->directory) ? NULL : root->directory;
+}
+
+/* The C library's functions would try to change the other threads of the simulator. */
+bool root_become_user(const struct tracer_root *root)
+{
+    if (root->id_count == 0) {
+        (void)syscall(SYS_setgroups, 0, NULL);
+        return true;
+    }
+    return (syscall(SYS_setgroups, root->id_count - 2, root->ids + 2) == 0 ||
+            root->id_count == 2) &&
+           syscall(SYS_setgid, root->ids[1]) == 0 && syscall(SYS_setuid, root->ids[0]) == 0;
+}
