@@ -32,6 +32,8 @@ struct run_process {
     bool away;             /* see guest_is_away */
     bool stopping;         /* an operator waits for its exit */
     bool sheltered;        /* see run_shelters */
+    bool held;             /* its first start waits for other processes */
+    bool retired;          /* it has done its work and has exited, so nothing starts it again */
     bool born;             /* of a twin: it has got its files */
     bool stalling;         /* by the fault `stall-threads` */
     bool disk_back;        /* restore the base settings of its disk when it crashes */

@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/volume.h"
 
+#include "sim/programs/kernel/root.h"
 #include "sim/world/cached.h"
 
 #include <fcntl.h>
@@ -285,6 +286,9 @@ int64_t file_sync(struct thread *thread, int descriptor, bool data_only)
 
     if (file != NULL && (file->flags & O_PATH) != 0) {
         return -EBADF;
+    }
+    if (file == NULL || !file->node->on_disk) {
+        root_question_sync(thread, descriptor);
     }
     if (file != NULL) {
         volume_sync(thread, file->node, data_only);

@@ -240,6 +240,8 @@ struct kernel {
     const struct program_setup *setup;
     struct program_rules rules;
     struct sim_refusals refusals;
+    struct program_hosts *hosts;
+    bool has_unsafe_sync;   /* see root_question_sync */
     struct {                /* of the machine, which outlasts a kill */
         uint64_t number;    /* counted from 1 */
         uint64_t seed;      /* of boot_id */
@@ -253,6 +255,7 @@ struct kernel {
     struct list processes, threads, objects, epolls, timers, signalfds, aio_contexts;
     uint32_t last_inode;
     struct volume *volume;  /* volume.h */
+    struct root *root;      /* root.h; NULL if it sees the files of the host */
     struct thread *current; /* the last thread that has run; may be NULL */
     struct thread *caller;  /* whose call is being handled; may be NULL */
     struct thread *urgent;  /* runs next; may be NULL */
@@ -305,6 +308,9 @@ int64_t kernel_fail(struct kernel *kernel, const char *why);
 /* The same for a limit of the model, or for something that would bypass the simulated disk, clock
  * or network. For anything else that the model lacks, call `unsupported`. */
 int64_t kernel_refuse(struct kernel *kernel, const char *what, const char *remedy);
+const char *kernel_host_name(const struct kernel *kernel);
+/* Call this for each other program of the world that runs. */
+void kernel_visit_others(const struct kernel *kernel, void (*visit)(struct kernel *other));
 
 /* ---- unsupported.c ---- */
 /* Record that the program has used a call, flag or option that the model lacks, and return -error,
@@ -472,6 +478,8 @@ void process_continue(struct kernel *kernel, struct process *process);
 /* ---- locks.c ---- */
 /* A lock on a file may have been released. */
 void locks_notice(struct kernel *kernel);
+/* The same for the other hosts of its shared volumes. */
+void locks_notice_elsewhere(const struct kernel *kernel);
 bool locks_has_command(int command);
 int64_t locks_fcntl(struct thread *thread);
 

@@ -90,6 +90,14 @@ static int64_t listing_read(struct kernel *kernel, int folder, const struct stat
     return 0;
 }
 
+/* An overlay lists the numbers of its layers, which depend on the host, and need not match `stat`. */
+static uint64_t show_number(const struct kernel *kernel, const struct listed *listed)
+{
+    return kernel->root == NULL || tracer_owns_device(kernel->tracer, kernel->listing.device)
+               ? listed->inode
+               : listed->position + 1ull;
+}
+
 /* The older format has the type in its last byte. */
 static void put_entry(struct thread *thread, const struct listed *listed, uint32_t next)
 {
@@ -97,7 +105,7 @@ static void put_entry(struct thread *thread, const struct listed *listed, uint32
     const char *name = (char *)thread->kernel->listing.names.at + listed->name_at;
     const size_t padding = 8 - (HEADER_BYTES + 1 + strlen(name)) % 8;
     const struct dirent64 header = {
-        .d_ino = listed->inode,
+        .d_ino = show_number(thread->kernel, listed),
         .d_off = next,
         .d_reclen = (unsigned short)(HEADER_BYTES + 1 + strlen(name) + padding)};
     struct bytes *out = &thread->kernel->scratch;

@@ -1,7 +1,7 @@
 /* locks.c - locks on files. Linux keeps them, and the model lets threads wait for them. */
 #define _GNU_SOURCE
 #include "base/ensure.h"
-#include "sim/programs/kernel/kernel_in.h"
+#include "sim/programs/kernel/root.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -10,11 +10,50 @@
 
 #define DEADLOCK_STEPS_MAX 10u /* Source: Linux fs/locks.c, MAX_DEADLK_ITERATIONS */
 
+static bool shares_locks(const struct kernel *kernel)
+{
+    return kernel->has_locks && kernel->root != NULL &&
+           host_entry(kernel->setup->host, PART_SHARE)[0] != NULL;
+}
+
+static void wake_host(struct sim *sim, void *context, uint64_t process)
+{
+    (void)context;
+    if (sim_is_up(sim, (uint32_t)process)) {
+        sim_ask(sim, (uint32_t)process, PROGRAM_ASK_WAKE, (struct span){0});
+    }
+}
+
+static void notify_host(struct kernel *other)
+{
+    bool waits = false;
+
+    if (!shares_locks(other)) {
+        return;
+    }
+    other->unlocks++;
+    for (struct list *at = other->threads.next; at != &other->threads; at = at->next) {
+        waits = waits || LIST_ITEM(at, struct thread, link)->state == THREAD_LOCK;
+    }
+    if (waits) {
+        threads_wake(other, NULL, THREAD_LOCK);
+        sim_schedule(other->run->sim, sim_now(other->run->sim), wake_host, NULL, other->number);
+    }
+}
+
+void locks_notice_elsewhere(const struct kernel *kernel)
+{
+    if (shares_locks(kernel)) {
+        kernel_visit_others(kernel, notify_host);
+    }
+}
+
 void locks_notice(struct kernel *kernel)
 {
     if (kernel->has_locks) {
         kernel->unlocks++;
         threads_wake(kernel, NULL, THREAD_LOCK);
+        locks_notice_elsewhere(kernel);
     }
 }
 
@@ -23,7 +62,7 @@ static bool is_of_host(const struct thread *thread, int descriptor)
 {
     struct stat status;
 
-    return descriptor_find(thread, descriptor) == NULL &&
+    return thread->kernel->root == NULL && descriptor_find(thread, descriptor) == NULL &&
            tracee_stat(thread->tracee, descriptor, &status) && status.st_nlink > 0 &&
            !tracer_owns_device(thread->kernel->tracer, status.st_dev);
 }

@@ -59,11 +59,10 @@ HANDLER(uname)
                             .version = "#1 SMP",
                             .machine = "x86_64",
                             .domainname = "(none)"};
-    const struct sim *sim = thread->kernel->run->sim;
     struct text host;
 
     text_init(&host, names.nodename, sizeof(names.nodename));
-    text_str(&host, sim_name(sim, sim_host(sim, thread->kernel->number)));
+    text_str(&host, kernel_host_name(thread->kernel));
     return machine_put(thread, arg(thread, 0), &names, sizeof(names));
 }
 

@@ -1,14 +1,16 @@
-/* network.c - connects TCP sockets to the simulated network. Process N has the address 10.0.0.N+1.
+/* network.c - connects TCP sockets to the simulated network. 
+ *
+ * Process N has the address 10.0.0.N+1, unless its entries give it another.
  *
  * The world has one listener for each port that other hosts can reach, whose number is that port.
  * It also runs the timers of these connections (sim/world/tcp/). */
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/ensure.h"
+#include "sim/programs/hosts.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/world/twin.h"
 
-#define NETWORK_BASE   0x0a000001u
 #define LISTENERS_MAX  16u
 #define SEND_BYTES_MAX (1u << 20) /* a send buffer grows up to this size */
 
@@ -16,7 +18,8 @@
 
 struct in_addr network_address(const struct kernel *kernel, uint32_t process)
 {
-    return (struct in_addr){htonl(NETWORK_BASE + sim_host(kernel->run->sim, process))};
+    return (struct in_addr){
+        htonl(programs_address(kernel->hosts, sim_host(kernel->run->sim, process)))};
 }
 
 /* A twin that shares the address of its original leaves its own number unused. */
@@ -30,9 +33,22 @@ bool network_is_loopback(struct in_addr address)
     return ntohl(address.s_addr) >> 24 == IN_LOOPBACKNET;
 }
 
+static uint32_t find_by_address(const struct kernel *kernel, uint32_t address)
+{
+    if (!kernel->hosts->has_addresses) {
+        return address - host_usual_address(0);
+    }
+    for (uint32_t p = 0; p < sim_count_with_twins(kernel->run->sim); p++) {
+        if (programs_address(kernel->hosts, p) == address) {
+            return p;
+        }
+    }
+    return SIM_NONE;
+}
+
 uint32_t network_find(const struct kernel *kernel, struct in_addr address)
 {
-    uint32_t process = ntohl(address.s_addr) - NETWORK_BASE;
+    uint32_t process = find_by_address(kernel, ntohl(address.s_addr));
 
     if (address.s_addr == INADDR_ANY || network_is_loopback(address) ||
         process == sim_host(kernel->run->sim, kernel->number)) {
@@ -53,20 +69,36 @@ void network_route(const struct kernel *kernel, struct in_addr *from, struct in_
     }
 }
 
+/* The first name is the canonical one. */
+static void put_host(const struct kernel *kernel, uint32_t process, struct bytes *out)
+{
+    const struct program_host *host = kernel->hosts->at[process];
+    const char *own = sim_name(kernel->run->sim, process);
+    char room[20];
+    struct text address;
+
+    text_init(&address, room, sizeof(room));
+    host_put_address(programs_address(kernel->hosts, process), &address);
+    bytes_raw(out, room, address.len);
+    for (size_t i = 0; host != NULL && host_entry(host, PART_HOST_NAMES)[i] != NULL; i++) {
+        bytes_u8(out, ' ');
+        bytes_raw(out, host_entry(host, PART_HOST_NAMES)[i],
+                  strlen(host_entry(host, PART_HOST_NAMES)[i]));
+    }
+    bytes_u8(out, ' ');
+    bytes_raw(out, own, strlen(own));
+    bytes_u8(out, '\n');
+}
+
 void network_hosts(const struct kernel *kernel, struct bytes *out)
 {
     static const char own[] = "127.0.0.1 localhost\n";
 
     bytes_raw(out, own, sizeof(own) - 1);
     for (uint32_t p = 0; p < sim_count_with_twins(kernel->run->sim); p++) {
-        uint32_t address = NETWORK_BASE + p;
-        char room[96];
-        struct text line;
-
-        text_init(&line, room, sizeof(room));
-        text_format(&line, "10.0.%u.%u %s\n", address >> 8 & 255, address & 255,
-                    sim_name(kernel->run->sim, p));
-        bytes_raw(out, room, network_is_host(kernel->run->sim, p) ? line.len : 0);
+        if (network_is_host(kernel->run->sim, p)) {
+            put_host(kernel, p, out);
+        }
     }
 }
 

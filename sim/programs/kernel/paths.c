@@ -2,6 +2,8 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/proc.h"
 
+#include "sim/programs/kernel/root.h"
+
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -142,7 +144,8 @@ static int64_t open_on_host(struct thread *thread, struct path path, const struc
     /* The path with its links, since they can change too. */
     if (kernel_reads != NULL && !place->on_disk &&
         paths_resolve(thread, path.folder, path.at, given) == 0) {
-        kernel_reads(proc_contains(given) || path_begins(given, "/dev/") ? place->path : given);
+        root_note_input(thread->kernel, kernel_reads,
+                        proc_contains(given) || path_begins(given, "/dev/") ? place->path : given);
     }
     if ((flags & O_ACCMODE) != O_RDONLY || (flags & O_CREAT) != 0) {
         return place_execute(thread, place, &thread->call);
@@ -306,7 +309,8 @@ int64_t paths_find_socket(struct thread *thread, uint64_t at, bool creates, stru
         return result == CALL_PASSES ? -ELOOP : result;
     }
     if (!place_stat(thread->kernel, place.path, status) ||
-        !tracer_owns_device(thread->kernel->tracer, status->st_dev)) {
+        (thread->kernel->root == NULL &&
+         !tracer_owns_device(thread->kernel->tracer, status->st_dev))) {
         return -ENOENT;
     }
     user = tracee_get_ids(thread->tracee).user;

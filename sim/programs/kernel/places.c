@@ -5,6 +5,8 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/proc.h"
 
+#include "sim/programs/kernel/root.h"
+
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/syscall.h>
@@ -160,7 +162,8 @@ int64_t paths_resolve(struct thread *thread, int folder, uint64_t at, char path[
     if (result != 0) {
         return result;
     }
-    return walk_parts(&walk, false, false);
+    result = walk_parts(&walk, false, false);
+    return result != 0 ? result : root_translate(thread->kernel, path);
 }
 
 static void place_look_up(struct kernel *kernel, struct place *place)
@@ -197,6 +200,9 @@ int64_t place_find(struct thread *thread, struct path path, struct place *place)
     result = walk_begin(&walk, path);
     if (result == 0) {
         result = walk_parts(&walk, true, path.follows);
+    }
+    if (result == 0) {
+        result = root_translate(thread->kernel, place->path);
     }
     if (result == -EFAULT || result == -EBADF || result == -ELOOP) {
         return CALL_PASSES; /* Linux fails too, and knows which error comes first */
@@ -245,7 +251,7 @@ bool place_find_in_proc(struct thread *thread, struct path path, struct place *p
 
     if (kernel_examines != NULL && paths_resolve(thread, path.folder, path.at, place->path) == 0 &&
         place->path[0] != 0 && !proc_contains(place->path)) {
-        kernel_examines(place->path);
+        root_note_input(thread->kernel, kernel_examines, place->path);
     }
     walk.thread = thread;
     walk.path = place->path;
@@ -298,7 +304,7 @@ static bool lacks_run_folder(const struct kernel *kernel, const char *path)
     const char *slash = path_begins(path, "/run/") ? strchr(path + strlen("/run/"), '/') : NULL;
     char folder[PATH_BYTES];
 
-    if (slash == NULL) {
+    if (slash == NULL || kernel->root != NULL) {
         return false;
     }
     snprintf(folder, sizeof(folder), "%.*s", (int)(slash - path), path);

@@ -3,6 +3,8 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "sim/programs/kernel/root.h"
+
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
@@ -173,7 +175,9 @@ static int64_t fail_to_start(struct kernel *kernel, const struct process *proces
     text_init(&why, room, sizeof(room));
     text_format(&why, "cannot %s %s: %s",
                 process->leads_task ? "run" : "be started:", process->starting,
-                error == ENOENT    ? "the interpreter in its #! line does not exist, or is in /tmp"
+                error == ENOENT && kernel->root != NULL
+                    ? "its root lacks its interpreter or its dynamic linker"
+                : error == ENOENT  ? "the interpreter in its #! line does not exist, or is in /tmp"
                 : error == ENOEXEC ? "it is neither an x86-64 program nor a script with a #! line"
                                    : strerror(error));
     return kernel_fail(kernel, room);
@@ -225,9 +229,9 @@ HANDLER(execve)
     int64_t result;
 
     if (kernel_reads != NULL && process->starting != NULL) {
-        kernel_reads(process->starting);
+        root_note_input(kernel, kernel_reads, process->starting);
     } else if (kernel_reads != NULL && paths_resolve(thread, AT_FDCWD, arg(thread, 0), path) == 0) {
-        kernel_reads(path);
+        root_note_input(kernel, kernel_reads, path);
     }
     result = tracee_exec(thread->tracee);
     if (result < 0) {

@@ -5,6 +5,8 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/proc.h"
 
+#include "sim/programs/kernel/root.h"
+
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/statfs.h>
@@ -77,6 +79,8 @@ static void stat_other(const struct kernel *kernel, struct stat *status)
         status->st_ino = status->st_blksize == BLOCK_BYTES ? status->st_ino : 1; /* /proc */
         status->st_dev = PRIVATE_DEVICE;
         status->st_mtim = (struct timespec){.tv_sec = SIM_WALL_START_MS / 1000};
+    } else if (kernel->root != NULL) {
+        root_hide_status(kernel, status);
     }
     if (!kernel_has_quirk(kernel,
                           QUIRK_HOST_SETTINGS)) { /* libraries size their buffers by these */

@@ -280,12 +280,12 @@ static void volume_emit_status(struct kernel *kernel, const struct node *node, u
 /* ---- names and status ---- */
 
 /* The simulator's own user stays anonymous, so that a fingerprint does not depend on it. */
-static void node_take_status(struct node *node, const struct stat *status)
+void volume_take_status(struct sim_file_status *status, const struct stat *real)
 {
-    node->status.mode = status->st_mode &
-                        (S_ISREG(status->st_mode) || S_ISDIR(status->st_mode) ? 07777 : UINT32_MAX);
-    node->status.user = status->st_uid == geteuid() ? SIM_OWN_ID : status->st_uid;
-    node->status.group = status->st_gid == getegid() ? SIM_OWN_ID : status->st_gid;
+    status->mode =
+        real->st_mode & (S_ISREG(real->st_mode) || S_ISDIR(real->st_mode) ? 07777 : UINT32_MAX);
+    status->user = real->st_uid == geteuid() ? SIM_OWN_ID : real->st_uid;
+    status->group = real->st_gid == getegid() ? SIM_OWN_ID : real->st_gid;
 }
 
 void volume_set_status(struct kernel *kernel, struct node *node)
@@ -300,7 +300,7 @@ void volume_set_status(struct kernel *kernel, struct node *node)
             *strrchr(path, '/') = 0;
         }
         if (place_stat(kernel, path, &status)) {
-            node_take_status(node, &status);
+            volume_take_status(&node->status, &status);
         }
         volume_emit_status(kernel, node, SIM_SET_STATUS, 0);
     }
@@ -338,7 +338,7 @@ struct node *volume_create(struct kernel *kernel, const struct place *place)
     node->status.accessed_ns = node->status.modified_ns;
     if (place->on_disk) {
         node_set_name(node, place->dir, span_text(place->name), S_ISDIR(status.st_mode));
-        node_take_status(node, &status);
+        volume_take_status(&node->status, &status);
         node->status.number = ++kernel->volume->last_number;
         volume_emit_new(kernel, node, place);
     }

@@ -120,6 +120,8 @@ void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, str
 void volume_resize(struct kernel *kernel, struct node *node, uint64_t length);
 /* Its mode or owner has changed in the tmpfs, or its times in node->status. */
 void volume_set_status(struct kernel *kernel, struct node *node);
+/* Copy the mode and the owner of a real file. */
+void volume_take_status(struct sim_file_status *status, const struct stat *real);
 
 /* Start an fsync for the thread's call, which may start several. */
 void volume_sync(struct thread *thread, struct node *node, bool data_only);

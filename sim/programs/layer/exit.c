@@ -4,6 +4,7 @@
 
 #include "sim/programs/layer/action.h"
 #include "sim/programs/layer/jobs.h"
+#include "sim/programs/layer/order.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_checks.h"
 #include "sim/runner/evidence/runner_evidence.h"
@@ -116,6 +117,17 @@ static void accept_end(struct run *run, const struct end *end)
     if (end->whole && run_supervisor_us(run, end->process) >= 0) {
         (void)run_restart(run, end->process, false);
     }
+}
+
+static bool has_finished(struct run *run, const struct end *end)
+{
+    return end->whole && end->code == 0 && !was_told_to_stop(run, end) &&
+           order_may_exit(run, end->process);
+}
+
+static void retire(struct run *run, const struct end *end)
+{
+    order_retire(run, end->process);
 }
 
 static bool is_no_member(struct run *run, const struct end *end)
@@ -289,6 +301,7 @@ static const struct {
     bool (*fits)(struct run *run, const struct end *end);
     void (*result)(struct run *run, const struct end *end);
 } rule[] = {
+    {.fits = has_finished, .result = retire},
     {.fits = is_intended, .result = accept_end},
     {.fits = is_no_member, .result = leave_to_operator},
     {.fits = fails_before_faults, .result = report_error},
@@ -367,6 +380,7 @@ void run_take_life_event(struct run *run, const struct sim_event *event)
         memset(&life->now, 0, sizeof(life->now));
         life->now.started_us = event->now_us;
         life->abandoned = false;
+        order_take_start(run, process);
         output_of(run)->signalled.bits[process / 64] &= ~(1ull << process % 64);
         if (!guest_has_watchdog(run->face)) {
             run->processes[process].death.len = 0;

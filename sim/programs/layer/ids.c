@@ -364,7 +364,7 @@ static bool must_advance(const struct run *run, const struct guest_value *by, ui
 {
     return by->given ? guest_set_has(&by->set, process)
                      : sim_is_program(run->sim, process) && process != run->operator_process &&
-                           !run->processes[process].away &&
+                           !run->processes[process].away && !run->processes[process].retired &&
                            (!run->processes[process].client || !sim_is_program(run->sim, 0));
 }
 

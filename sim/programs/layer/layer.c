@@ -6,6 +6,7 @@
 #include "sim/programs/layer/decisions.h"
 #include "sim/programs/layer/exits.h"
 #include "sim/programs/layer/jobs.h"
+#include "sim/programs/layer/order.h"
 #include "sim/programs/layer/stall.h"
 #include "sim/programs/layer/task.h"
 #include "sim/runner/runner_hooks.h"
@@ -20,6 +21,8 @@ struct programs_run {
     struct run_stalls *stalls;
     struct run_actions actions;
     struct run_tasks tasks;
+    struct run_order order;
+    struct program_hosts hosts;
 };
 
 static struct programs_run *state_of(const struct run *run)
@@ -55,6 +58,16 @@ struct run_actions *actions_of(const struct run *run)
 struct run_tasks *tasks_of(const struct run *run)
 {
     return &state_of(run)->tasks;
+}
+
+struct run_order *order_of(const struct run *run)
+{
+    return &state_of(run)->order;
+}
+
+struct program_hosts *guest_hosts(const struct guest_run *run)
+{
+    return &state_of(run_of(run))->hosts;
 }
 
 bool guest_has_quirk(const struct guest_run *run, enum quirk quirk)
@@ -152,6 +165,7 @@ static const struct run_hooks hooks = {
 static void begin(struct guest_run *run)
 {
     decisions_set_up(run_of(run));
+    order_begin(run_of(run));
 }
 
 static const struct guest_condition conditions[] = {

@@ -3,6 +3,7 @@
 #include "sim/programs/layer/exits.h"
 
 #include "sim/programs/layer/jobs.h"
+#include "sim/programs/layer/order.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_checks.h"
 #include "sim/runner/evidence/runner_evidence.h"
@@ -198,7 +199,8 @@ bool run_restart(struct run *run, uint32_t process, bool failed_start)
 bool guest_must_recover(const struct guest_run *run, uint32_t process)
 {
     return !guest_hides(run, process) && !guest_is_away(run, process) &&
-           !exits_of(run_of(run))->lives[process].abandoned;
+           !exits_of(run_of(run))->lives[process].abandoned &&
+           !run_of(run)->processes[process].retired;
 }
 
 enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_value *values,
@@ -360,7 +362,7 @@ static bool is_unwatched(const struct run *run, uint32_t process)
     return exits_of(run)->watches_servers && guest_has_watchdog(run->face) &&
            process < run->server_count && sim_is_program(run->sim, process) &&
            !guest_hides(run->face, process) && !guest_is_away(run->face, process) &&
-           (!lives[process].watched || lives[process].mute);
+           !order_may_exit(run, process) && (!lives[process].watched || lives[process].mute);
 }
 
 void run_watchdog_review(struct run *run, uint32_t process)

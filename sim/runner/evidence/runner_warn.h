@@ -20,6 +20,7 @@
     X(NO_THREADS, "no-threads", "only an unmodified program has threads")                         \
     X(SHELTERED, "sheltered",                                                                     \
       "a host with test commands gets this fault only with a line `tests host-faults=on`")        \
+    X(RETIRED, "done", "the process has done its work, and has exited")                           \
     X(NOT_DOWN, "not-down", "this disk fault requires the process to be down")                    \
     X(SERVER_ONLY, "server-only", "only a server can perform this action")                        \
     X(CLIENT_ONLY, "client-only", "only a client can perform this action")                        \

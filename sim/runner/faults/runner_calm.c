@@ -108,7 +108,7 @@ static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_cou
     for (uint32_t p = 0; p < run->process_count; p++) {
         bool down = run->processes[p].down && (exits_count || !run->processes[p].exited);
 
-        if (guest_set_has(failed, p)) {
+        if (guest_set_has(failed, p) || run->processes[p].held || run->processes[p].retired) {
             continue;
         }
         if (!works(run, p) || guest_disk_fails(run->face, p) || guest_disk_is_slow(run->face, p) ||

@@ -344,6 +344,9 @@ static enum run_noop_reason process_idle(const struct run *run, enum scn_fault f
     if (run_shelters(run, process, &scn_verbs[fault])) {
         return RUN_NOOP_SHELTERED;
     }
+    if (run->processes[process].retired) {
+        return RUN_NOOP_RETIRED;
+    }
     if ((fault == SCN_CRASH || fault == SCN_STOP || fault == SCN_PAUSE || fault == SCN_DEAF) &&
         !up) {
         return RUN_NOOP_DOWN;

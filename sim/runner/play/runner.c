@@ -124,8 +124,11 @@ void run_reset(struct run *run, const struct run_options *options)
 
 static void start_one(struct sim *sim, void *context, uint64_t process)
 {
-    (void)context;
-    sim_start(sim, (uint32_t)process);
+    const struct run *run = context;
+
+    if (!run->processes[process].held) {
+        sim_start(sim, (uint32_t)process);
+    }
 }
 
 static void start_all(struct run *run)
@@ -136,7 +139,7 @@ static void start_all(struct run *run)
     if (scenario->common_args[SCN_CLUSTER_START].number == 0) {
         for (uint32_t p = 0; p < run->server_count; p++) {
             if (scenario->guest->waits == NULL || !scenario->guest->waits(run->face, p)) {
-                sim_start(run->sim, p);
+                start_one(run->sim, run, p);
             }
         }
     }
@@ -151,7 +154,7 @@ static void start_all(struct run *run)
 
             /* The clients of a service need no connection, so `at 0s` can already use them. */
             if (due == 0 && scenario->guest->service != NULL) {
-                sim_start(run->sim, run->client_process[client]);
+                start_one(run->sim, run, run->client_process[client]);
             } else {
                 sim_schedule(run->sim, due, start_one, run, run->client_process[client]);
             }
@@ -159,7 +162,7 @@ static void start_all(struct run *run)
         }
     }
     for (; client < run->client_count; client++) {
-        sim_start(run->sim, run->client_process[client]);
+        start_one(run->sim, run, run->client_process[client]);
     }
 }
 

@@ -63,9 +63,7 @@ static void write_stat(const struct proc_node *node, FILE *out)
 
 static void write_hostname(const struct proc_node *node, FILE *out)
 {
-    const struct sim *sim = node->kernel->run->sim;
-
-    fprintf(out, "%s\n", sim_name(sim, sim_host(sim, node->kernel->number)));
+    fprintf(out, "%s\n", kernel_host_name(node->kernel));
 }
 
 /* Version 4 of RFC 4122. */

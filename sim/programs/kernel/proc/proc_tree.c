@@ -77,8 +77,12 @@ struct proc_node proc_find(struct thread *reader, const char *path)
                              .table = proc_machine_files,
                              .rest = path,
                              .descriptor = -1};
-    const pid_t id = take_id(&node.rest, "/proc/");
+    pid_t id = take_id(&node.rest, "/proc/");
 
+    /* In a container, the program itself is the first process, and its scripts log to this path. */
+    if (id == PROC_INIT && reader->kernel->root != NULL && path_begins(node.rest, "/fd/")) {
+        id++;
+    }
     if (id >= 0 && !find_owner(&node, id)) {
         return node;
     }

@@ -1,0 +1,321 @@
+/* root.c - what changes for a program whose root is an image (tracer/root.c).
+ *
+ * A folder of `disk` is a bind mount of the same path below {data}, so the model translates paths.
+ * The other files are Linux's: they survive every crash, and the model only hides their real times
+ * and numbers. */
+#define _GNU_SOURCE
+#include "sim/programs/kernel/root.h"
+
+#include "base/ensure.h"
+#include "base/hash.h"
+#include "sim/programs/layer/layer.h"
+
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#define ROOT_DEVICE (PRIVATE_DEVICE + DIR_CONF + 2)
+
+_Static_assert(HOST_MOUNTS_MAX <= TRACER_MOUNTS_MAX, "the tracer must take all mounts");
+
+struct root {
+    struct tracer_root launch;
+    struct tracer_mount mounts[HOST_MOUNTS_MAX];
+    const char *real_paths[HOST_MOUNTS_MAX]; /* of the mounts, without links */
+    uint32_t ids[2 + HOST_GROUPS_MAX];
+    struct map numbers; /* from the device and the number of a file to the one that is shown */
+    uint64_t counts[2]; /* of the files and the folders among them */
+    struct bump texts;
+};
+
+/* ---- the start and the end ---- */
+
+static const char *join(struct root *root, const char *one, const char *other)
+{
+    const size_t size = strlen(one) + strlen(other) + 1;
+    char *both = mem_get(&root->texts.mem, size);
+
+    ENSURE(both != NULL);
+    snprintf(both, size, "%s%s", one, other);
+    return both;
+}
+
+/* An inner mount follows the outer one. */
+static void add_mount(struct root *root, struct tracer_mount mount)
+{
+    uint32_t at = root->launch.mount_count++;
+
+    ENSURE(at < HOST_MOUNTS_MAX);
+    for (; at > 0 && strlen(root->mounts[at - 1].path) > strlen(mount.path); at--) {
+        root->mounts[at] = root->mounts[at - 1];
+    }
+    root->mounts[at] = mount;
+}
+
+/* Of two mounts on one path, the disk is on top, because it begins with the files of the copy. */
+static void list_mounts(struct root *root, const struct program_host *host)
+{
+    for (const char *const *pair = host_entry(host, PART_COPY); *pair != NULL; pair += 2) {
+        add_mount(root, (struct tracer_mount){TRACER_COPY, pair[0], pair[1]});
+    }
+    for (const char *const *pair = host_entry(host, PART_SHARE); *pair != NULL; pair += 2) {
+        add_mount(root, (struct tracer_mount){TRACER_SHARE, pair[0], pair[1]});
+    }
+    for (const char *const *path = host_entry(host, PART_DISK); *path != NULL; path++) {
+        add_mount(root, (struct tracer_mount){TRACER_DISK, join(root, PARTS_DATA, *path), *path});
+    }
+}
+
+static int64_t real_time_ns(clockid_t clock)
+{
+    struct timespec now;
+
+    ENSURE(clock_gettime(clock, &now) == 0);
+    return now.tv_sec * NS_PER_SECOND + now.tv_nsec;
+}
+
+static bool open_store(struct program_hosts *hosts, struct text *why)
+{
+    if (!hosts->has_store) {
+        hosts->store_ns = real_time_ns(CLOCK_REALTIME_COARSE); /* the clock of files */
+        hosts->store = tracer_make_store();
+        hosts->has_store = hosts->store >= 0;
+    }
+    if (!hosts->has_store) {
+        text_format(why, "cannot be started: mounting a tmpfs for its root: %s", strerror(errno));
+    }
+    return hosts->has_store;
+}
+
+bool root_boot(struct kernel *kernel, struct tracer_launch *launch, struct text *why)
+{
+    const struct program_host *host = kernel->setup->host;
+    struct root *root;
+
+    if (host_root(host) == NULL) {
+        return true;
+    }
+    root = kernel->root = kernel_get(kernel, sizeof(*root));
+    map_init(&root->numbers, &kernel->heap.mem, 0);
+    bump_init(&root->texts);
+    if (!open_store(kernel->hosts, why) || !root_fill_disk(kernel, why)) {
+        return false;
+    }
+    root->launch = (struct tracer_root){.folder = host_root(host),
+                                        .store = kernel->hosts->store,
+                                        .number = kernel->number,
+                                        .directory = host_entry(host, PART_DIRECTORY)[0],
+                                        .mounts = root->mounts,
+                                        .ids = root->ids};
+    root->launch.directory = root->launch.directory == NULL ? "/" : root->launch.directory;
+    for (const char *const *id = host_entry(host, PART_USER); *id != NULL; id++) {
+        root->ids[root->launch.id_count++] = (uint32_t)strtoul(*id, NULL, 10);
+    }
+    list_mounts(root, host);
+    launch->root = &root->launch;
+    return true;
+}
+
+int root_open(int root, const char *path, int flags)
+{
+    const struct open_how how = {.flags = (uint32_t)flags | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT};
+    long found;
+
+    /* A mount or a rename anywhere on the machine can disturb the look-up of "..". */
+    while ((found = syscall(SYS_openat2, root, path, &how, sizeof(how))) < 0 && errno == EAGAIN) {
+    }
+    return (int)found;
+}
+
+void root_find_mounts(struct kernel *kernel)
+{
+    struct root *root = kernel->root;
+
+    for (uint32_t i = 0; root != NULL && i < root->launch.mount_count; i++) {
+        const int place = root_open(kernel->volume->root, root->mounts[i].path, O_PATH);
+        char link[40];
+        char path[PATH_BYTES] = {0};
+
+        snprintf(link, sizeof(link), "/proc/self/fd/%d", place);
+        root->real_paths[i] = readlink(link, path, sizeof(path) - 1) > 0 ? join(root, path, "")
+                                                                         : root->mounts[i].path;
+        if (place >= 0) {
+            close(place);
+        }
+    }
+}
+
+void root_free(struct kernel *kernel)
+{
+    if (kernel->root != NULL) {
+        map_drop(&kernel->root->numbers);
+        bump_drop(&kernel->root->texts);
+        kernel_put(kernel, kernel->root, sizeof(*kernel->root));
+        kernel->root = NULL;
+    }
+}
+
+void root_close_store(struct sim_program *program)
+{
+    struct program_hosts *hosts = kernel_of(program)->hosts;
+
+    if (hosts->has_store) {
+        close(hosts->store);
+        hosts->has_store = false;
+    }
+}
+
+/* ---- paths ---- */
+
+/* The topmost mount that contains the path, and the rest of the path; NULL if there is none. */
+static const struct tracer_mount *find_mount(const struct root *root, const char *path,
+                                             const char **rest)
+{
+    for (uint32_t i = root->launch.mount_count; i-- > 0;) {
+        *rest = host_path_below(path, root->real_paths[i]);
+        if (*rest != NULL) {
+            return &root->mounts[i];
+        }
+    }
+    return NULL;
+}
+
+int64_t root_translate(const struct kernel *kernel, char path[PATH_BYTES])
+{
+    const char *rest = NULL;
+    const struct tracer_mount *mount =
+        kernel->root == NULL ? NULL : find_mount(kernel->root, path, &rest);
+    size_t len;
+
+    if (mount == NULL || mount->kind != TRACER_DISK) {
+        return 0;
+    }
+    len = strlen(mount->source);
+    if (len + strlen(rest) >= PATH_BYTES) {
+        return -ENAMETOOLONG;
+    }
+    memmove(path + len, rest, strlen(rest) + 1);
+    memcpy(path, mount->source, len);
+    return 0;
+}
+
+/* The name of an image's folder stands for its content, so only the user's own files count. */
+void root_note_input(const struct kernel *kernel, void (*note)(const char *path), const char *path)
+{
+    const char *const *copy =
+        kernel->root == NULL ? NULL : host_find_copy(kernel->setup->host, path);
+    char source[2 * PATH_BYTES];
+
+    if (kernel->root == NULL) {
+        note(path);
+    } else if (copy != NULL) {
+        snprintf(source, sizeof(source), "%s%s", copy[0], host_path_below(path, copy[1]));
+        note(source);
+    }
+}
+
+/* ---- the status of files ---- */
+
+/* Files are numbered in the order of their first use. Folders count apart, because an overlay gives
+ * one a new number when Linux has dropped it from its cache. */
+static uint64_t show_number(struct root *root, const struct stat *status)
+{
+    const uint64_t real[] = {status->st_dev, status->st_ino};
+    const uint64_t key = hash_bytes(span_make(real, sizeof(real)), 0);
+    const bool is_folder = S_ISDIR(status->st_mode);
+    uint64_t *number = map_find(&root->numbers, key);
+
+    if (number == NULL) {
+        number = mem_get(&root->texts.mem, sizeof(*number));
+        ENSURE(number != NULL && map_put(&root->numbers, key, number) == ERR_OK);
+        *number = 2 * ++root->counts[is_folder] + is_folder;
+    }
+    return *number;
+}
+
+/* The files of the image keep their times, which the JVM and Python compare with their caches. */
+void root_hide_status(const struct kernel *kernel, struct stat *status)
+{
+    const int64_t real_s = real_time_ns(CLOCK_REALTIME) / NS_PER_SECOND;
+
+    if (status->st_mtim.tv_sec >= 0 && status->st_mtim.tv_sec <= real_s &&
+        status->st_mtim.tv_sec * NS_PER_SECOND + status->st_mtim.tv_nsec >=
+            kernel->hosts->store_ns) {
+        status->st_mtim = (struct timespec){.tv_sec = SIM_WALL_START_MS / 1000};
+    }
+    status->st_ino = show_number(kernel->root, status);
+    status->st_dev = ROOT_DEVICE;
+    if (S_ISDIR(status->st_mode)) {
+        status->st_nlink = 1; /* unknown, as in any merged folder of an overlay */
+        status->st_size = BLOCK_BYTES;
+    }
+    status->st_blocks = (status->st_size + BLOCK_BYTES - 1) / BLOCK_BYTES * (BLOCK_BYTES / 512);
+}
+
+/* ---- fsync ---- */
+
+static void put_advice(const struct program_host *host, const char *folder, struct text *why)
+{
+    text_str(why, " outside its simulated disk, so a power loss tests nothing there; add ");
+    text_quoted(why, span_text(folder));
+    text_format(why, " to the entry %s.disk", host->owner);
+}
+
+/* Syncs of a folder alone protect no data. */
+void root_question_sync(struct thread *thread, int descriptor)
+{
+    struct kernel *kernel = thread->kernel;
+    const struct tracer_mount *mount;
+    char path[PATH_BYTES];
+    char room[400];
+    const char *rest;
+    struct stat status;
+    struct text why;
+    bool shared;
+
+    if (kernel->root == NULL || !kernel->setup->host->keeps_data || kernel->has_unsafe_sync ||
+        !tracee_stat(thread->tracee, descriptor, &status) || !S_ISREG(status.st_mode) ||
+        status.st_nlink == 0 || !tracee_path_of(thread->tracee, descriptor, path, sizeof(path)) ||
+        path_begins(path, "/dev/") || path_begins(path, "/tmp/simulated-")) {
+        return;
+    }
+    mount = find_mount(kernel->root, path, &rest);
+    shared = mount != NULL && mount->kind == TRACER_SHARE;
+    if (programs_accept(kernel->setup->programs, shared ? HOST_SHARED_FSYNC : HOST_UNSAFE_FSYNC)) {
+        return;
+    }
+    kernel->has_unsafe_sync = true;
+    *strrchr(path, '/') = 0;
+    text_init(&why, room, sizeof(room));
+    text_format(&why, "%s syncs files", sim_name(kernel->run->sim, kernel->number));
+    if (shared) {
+        text_format(&why,
+                    " on the shared volume %s, so a power loss tests nothing there; use the entry "
+                    "%s.disk instead, or add accept-unsupported = " HOST_SHARED_FSYNC,
+                    mount->source, kernel->setup->host->owner);
+    } else {
+        put_advice(kernel->setup->host,
+                   mount != NULL  ? mount->path
+                   : path[0] == 0 ? "/"
+                                  : path,
+                   &why);
+    }
+    guest_warn(kernel->run, "unsimulated-fsync", span_text(room));
+}
+
+/* Start scripts use this to change their user. */
+HANDLER(chroot)
+{
+    char path[PATH_BYTES];
+
+    if (thread->kernel->root != NULL &&
+        paths_resolve(thread, AT_FDCWD, arg(thread, 0), path) == 0 && path[0] == 0) {
+        return tracee_get_ids(thread->tracee).user == 0 ? 0 : -EPERM;
+    }
+    return unsupported(thread, ENOSYS, SIM_REFUSED_CALL "chroot",
+                       "start the program itself, without its container or sandbox");
+}

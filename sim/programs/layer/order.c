@@ -1,0 +1,189 @@
+/* order.c - health checks, the order of the first starts, and services that may exit. */
+#include "sim/programs/layer/order.h"
+
+#include "sim/programs/hosts.h"
+#include "sim/programs/layer/exits.h"
+#include "sim/runner/builtin.h"
+#include "sim/runner/lines/runner_chain.h"
+
+#define CHECK_GAP_US   125000u /* it doubles after each failure, since a check costs a process */
+#define GAP_DOUBLINGS  4u
+#define CHECK_LIMIT_US 30000000u
+
+static const char *const *entry_of(const struct run *run, uint32_t process, enum part_kind kind)
+{
+    static const char *const none[] = {NULL};
+    const struct program_host *host = guest_hosts(run->face)->at[process];
+
+    return host == NULL ? none : host_entry(host, kind);
+}
+
+bool order_may_exit(const struct run *run, uint32_t process)
+{
+    return entry_of(run, process, PART_ONCE)[0] != NULL;
+}
+
+/* ---- the order of starts ---- */
+
+static bool has_arrived(const struct run *run, uint32_t process)
+{
+    if (entry_of(run, process, PART_READY)[0] != NULL) {
+        return guest_set_has(&order_of(run)->ready, process);
+    }
+    return order_may_exit(run, process) ? run->processes[process].retired
+                                        : !run->processes[process].held;
+}
+
+/* A host that this one still waits for; SIM_NONE if there is none. Shrinking may have removed a
+ * client. */
+static uint32_t find_awaited(const struct run *run, uint32_t process)
+{
+    for (const char *const *name = entry_of(run, process, PART_AFTER); *name != NULL; name++) {
+        const uint32_t other = sim_find(run->sim, span_text(*name));
+
+        if (other < run->process_count && !has_arrived(run, other)) {
+            return other;
+        }
+    }
+    return SIM_NONE;
+}
+
+static void release(struct sim *sim, void *context, uint64_t argument)
+{
+    struct run *run = context;
+
+    (void)argument;
+    for (uint32_t p = 0; !run->over && p < run->process_count; p++) {
+        if (run->processes[p].held && find_awaited(run, p) == SIM_NONE) {
+            sim_start(sim, p);
+        }
+    }
+}
+
+static void take_progress(struct run *run)
+{
+    if (order_of(run)->has_waits) {
+        sim_schedule(run->sim, sim_now(run->sim), release, run, 0);
+    }
+    run_dirty(run);
+}
+
+void order_retire(struct run *run, uint32_t process)
+{
+    run->processes[process].retired = true;
+    run->processes[process].stopped = true;
+    guest_program_works(run->face, process);
+    take_progress(run);
+}
+
+/* ---- health checks ---- */
+
+struct health_check {
+    struct task task; /* first */
+    uint32_t failures;
+};
+
+static void start_check(struct sim *sim, void *context, uint64_t argument);
+
+static void plan_check(struct run *run, uint32_t process, uint32_t failures)
+{
+    const uint64_t gap_us = CHECK_GAP_US << (failures < GAP_DOUBLINGS ? failures : GAP_DOUBLINGS);
+
+    sim_schedule(run->sim, sim_now(run->sim) + gap_us, start_check, run,
+                 (uint64_t)failures * GUEST_PROCESS_MAX + process);
+}
+
+static void take_check(struct run *run, struct task *task)
+{
+    if (task->state == TASK_SUCCEEDED) {
+        guest_set_add(&order_of(run)->ready, task->host);
+        guest_say(run->face, GUEST_SAY_ROLE, task->host, span_text("passes its health check"));
+        take_progress(run);
+    } else {
+        plan_check(run, task->host, ((struct health_check *)task)->failures + 1);
+    }
+}
+
+static void end_check(struct sim *sim, void *context, uint64_t number)
+{
+    struct run *run = context;
+
+    (void)sim;
+    if (!run->over) {
+        task_kill(run, tasks_of(run)->at[number - 1]);
+    }
+}
+
+static void start_check(struct sim *sim, void *context, uint64_t argument)
+{
+    struct run *run = context;
+    const uint32_t process = (uint32_t)(argument % GUEST_PROCESS_MAX);
+    const uint32_t failures = (uint32_t)(argument / GUEST_PROCESS_MAX);
+    const char *const *words = entry_of(run, process, PART_READY);
+    struct health_check *check;
+
+    if (run->over || run->processes[process].retired) {
+        return;
+    }
+    if (!sim_is_up(sim, process) || run->processes[process].paused) {
+        plan_check(run, process, failures);
+    } else if ((check = run_get(run, sizeof(*check))) != NULL) {
+        *check = (struct health_check){
+            {.host = process, .command = {PARTS_DATA, words[0], words}, .done = take_check},
+            failures};
+        task_start(run, &check->task);
+        sim_schedule(sim, sim_now(sim) + CHECK_LIMIT_US, end_check, run, check->task.number);
+    }
+}
+
+/* ---- the run ---- */
+
+void order_begin(struct run *run)
+{
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        run->processes[p].held = entry_of(run, p, PART_AFTER)[0] != NULL;
+        order_of(run)->has_waits = order_of(run)->has_waits || run->processes[p].held;
+        if (entry_of(run, p, PART_READY)[0] != NULL) {
+            order_of(run)->has_checks = true;
+            plan_check(run, p, 0);
+        }
+    }
+    if (order_of(run)->has_waits) {
+        take_progress(run);
+    }
+}
+
+void order_take_start(struct run *run, uint32_t process)
+{
+    if (run->processes[process].held) {
+        run->processes[process].held = false;
+        take_progress(run);
+    }
+}
+
+bool guest_hosts_are_ready(const struct guest_run *face, struct text *why)
+{
+    const struct run *run = run_of(face);
+    const struct run_order *order = order_of(run);
+    uint32_t waiter = SIM_NONE;
+
+    for (uint32_t p = 0; (order->has_waits || order->has_checks) && p < run->process_count; p++) {
+        if (run->processes[p].held) {
+            waiter = waiter == SIM_NONE ? p : waiter;
+        } else if (entry_of(run, p, PART_READY)[0] != NULL && !has_arrived(run, p)) {
+            if (why != NULL) {
+                text_format(why, "the health check of %s has not succeeded",
+                            run_process_name(run, p));
+            }
+            return false;
+        }
+    }
+    if (waiter != SIM_NONE && why != NULL) {
+        const uint32_t other = find_awaited(run, waiter);
+
+        text_format(why, "%s has not started, because it waits for %s",
+                    run_process_name(run, waiter),
+                    other == SIM_NONE ? "its turn" : run_process_name(run, other));
+    }
+    return waiter == SIM_NONE;
+}

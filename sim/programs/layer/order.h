@@ -1,0 +1,19 @@
+/* order.h - the entries `ready`, `after` and `once` (docs/simulate/images.md). */
+#ifndef SIM_PROGRAMS_LAYER_ORDER_H
+#define SIM_PROGRAMS_LAYER_ORDER_H
+
+#include "sim/programs/layer/task.h"
+
+struct run_order {
+    struct guest_set ready; /* their health check has succeeded once */
+    bool has_waits, has_checks;
+};
+struct run_order *order_of(const struct run *run);
+
+void order_begin(struct run *run);
+void order_take_start(struct run *run, uint32_t process);
+bool order_may_exit(const struct run *run, uint32_t process);
+/* Such a program has exited with 0. */
+void order_retire(struct run *run, uint32_t process);
+
+#endif
