@@ -7,6 +7,7 @@
 static void take_options(struct hardness_report *report, const struct scenario *world)
 {
     const struct scn_arg *survives = scenario_cluster_option(world, "survives");
+    uint32_t nodes = 0;
 
     if (survives == NULL) { /* ZooKeeper */
         report->has_leader = true;
@@ -14,8 +15,11 @@ static void take_options(struct hardness_report *report, const struct scenario *
     }
     report->has_leader = scenario_cluster_option(world, "leader")->given;
     report->has_survives = survives->number > 0;
-    report->lacks_survives = !survives->given && world->guest->service != NULL &&
-                             scenario_cluster_option(world, "nodes")->number > 1;
+    for (uint32_t i = 0; i < world->name_count; i++) {
+        nodes += world->names[i].kind == SCN_NAME_SERVER &&
+                 span_is(scenario_group_of(world, world->names[i].text), "node");
+    }
+    report->lacks_survives = !survives->given && world->guest->service != NULL && nodes > 1;
 }
 
 void hardness_begin(struct hardness_report *report, const struct campaign_settings *settings)

@@ -1,6 +1,7 @@
 #include "sim/campaign/observer.h"
 
 #include "sim/campaign/event_words.h"
+#include "sim/layers/layers.h"
 #include "sim/programs/layer/decisions.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/file_calls.h"
@@ -36,7 +37,8 @@ static bool is_of_ensemble(const struct observer *observer, uint32_t server)
 {
     const char *name = sim_name(observer->run->sim, server);
 
-    return !observer->of_zookeeper && name[0] == 's' && name[1] <= '9';
+    return !observer->of_zookeeper && name[0] == 's' && name[1] <= '9' &&
+           layers_have(observer->run->guest, LAYER_ENSEMBLE);
 }
 
 /* ---- a calibration run ---- */

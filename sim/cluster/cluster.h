@@ -16,8 +16,10 @@ extern const struct guest programs_guest;
 /* Servers that exchange Maelstrom's messages on their standard input and output. */
 extern const struct guest maelstrom_guest;
 
+struct scenario;
 /* True if the program with this name in --program runs as that process. */
-bool cluster_runs(const struct guest *guest, const char *program, struct span process, bool client);
+bool cluster_runs(const struct scenario *scenario, const char *program, struct span process,
+                  bool client);
 
 /* What zookeeper= needs from sim/zk/, which the simulator's library does not contain. */
 struct cluster_ensemble {

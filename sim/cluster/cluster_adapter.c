@@ -398,6 +398,13 @@ static void adapter_end(struct sim_program *program)
     inner->end(inner);
 }
 
+static void adapter_close(struct sim_program *program)
+{
+    struct sim_program *inner = ((struct adapter *)program)->inner;
+
+    inner->close(inner);
+}
+
 static int64_t adapter_backlog_room(struct sim_program *program, uint16_t port, uint16_t peer_port)
 {
     struct sim_program *inner = ((struct adapter *)program)->inner;
@@ -415,6 +422,7 @@ struct sim_program *cluster_adapter(struct guest_run *run, uint32_t process,
     }
     *adapter = (struct adapter){.program = {.step = adapter_step,
                                             .end = adapter_end,
+                                            .close = adapter_close,
                                             .refusals = inner->refusals,
                                             .backlog_room = adapter_backlog_room},
                                 .inner = inner,

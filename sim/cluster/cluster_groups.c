@@ -1,5 +1,5 @@
 /* cluster_groups.c - the option groups=, and the order of the servers: the ZooKeeper ensemble, the
- * nodes, and then each further group. */
+ * nodes, each further group, and then the servers of others=. */
 #include "sim/cluster/cluster_in.h"
 
 #include "sim/scenario/param_limits.h"
@@ -48,14 +48,44 @@ bool groups_read(struct span text, uint32_t ensemble_count, uint32_t node_count,
     return true;
 }
 
+static uint32_t count_names(struct span list)
+{
+    uint32_t count = 0;
+
+    while (param_next_word(&list).len > 0) {
+        count++;
+    }
+    return count;
+}
+
+static struct span name_at(struct span list, uint32_t nth)
+{
+    for (; nth > 0; nth--) {
+        (void)param_next_word(&list);
+    }
+    return param_next_word(&list);
+}
+
 static bool groups_of_options(const struct guest_value *options, struct cluster_groups *groups)
 {
-    return groups_read(options[CLUSTER_GROUPS].text, (uint32_t)options[CLUSTER_ZOOKEEPER].number,
-                       (uint32_t)options[CLUSTER_NODES].number, groups);
+    const uint32_t named = count_names(options[CLUSTER_NAMES].text);
+    const uint32_t others = count_names(options[CLUSTER_OTHERS].text);
+
+    if (!groups_read(options[CLUSTER_GROUPS].text, (uint32_t)options[CLUSTER_ZOOKEEPER].number,
+                     named > 0 ? named : (uint32_t)options[CLUSTER_NODES].number, groups) ||
+        (others > 0 && groups->count == CLUSTER_GROUPS_MAX)) {
+        return false;
+    }
+    if (others > 0) {
+        groups->at[groups->count++] =
+            (struct cluster_group){CLUSTER_OTHERS_GROUP, groups->end, others};
+        groups->end += others;
+    }
+    return true;
 }
 
 /* A group's name is also a role, a command and a placeholder. */
-static bool is_taken(const struct guest *guest, const char *name)
+bool groups_name_is_taken(const struct guest *guest, const char *name)
 {
     static const char *const words[] = {
         "node", "nodes", "client",  "servers", "leader", "holder", "zookeeper", "honest", "name",
@@ -85,7 +115,7 @@ static const char *find_mistake(const struct guest *guest, const struct cluster_
     if (strlen(name) < NAME_BYTES_MIN || name[strspn(name, "abcdefghijklmnopqrstuvwxyz")] != 0) {
         return "needs a name of two or more lower-case letters";
     }
-    if (is_taken(guest, name)) {
+    if (groups_name_is_taken(guest, name)) {
         return "needs another name, because this word has a meaning already";
     }
     for (uint32_t other = 1; other < index; other++) {
@@ -105,7 +135,8 @@ bool groups_take(struct guest_run *run, struct text *why)
                       "of at most 20 letters, and at most 64 servers in all");
         return false;
     }
-    for (uint32_t i = 1; i < groups->count; i++) {
+    cluster_run(run)->node_count = groups->at[0].count;
+    for (uint32_t i = 1; i + (run->options[CLUSTER_OTHERS].given ? 1 : 0) < groups->count; i++) {
         const char *mistake = find_mistake(run->guest, groups, i);
 
         if (mistake != NULL) {
@@ -115,7 +146,7 @@ bool groups_take(struct guest_run *run, struct text *why)
             return false;
         }
     }
-    return true;
+    return hosts_check_names(run, why);
 }
 
 uint32_t groups_find(const struct cluster_groups *groups, uint32_t process)
@@ -139,6 +170,10 @@ bool groups_name(const struct guest_value *options, uint32_t index, char name[32
     text_init(&text, name, 32);
     if (group == SIM_NONE) {
         text_format(&text, "s%u", index + 1);
+    } else if (group == 0 && options[CLUSTER_NAMES].given) {
+        text_span(&text, name_at(options[CLUSTER_NAMES].text, index - groups.at[0].first));
+    } else if (group > 0 && group + 1 == groups.count && options[CLUSTER_OTHERS].given) {
+        text_span(&text, name_at(options[CLUSTER_OTHERS].text, index - groups.at[group].first));
     } else {
         text_format(&text, "%s%u", group == 0 ? "n" : groups.at[group].name,
                     index - groups.at[group].first + 1);

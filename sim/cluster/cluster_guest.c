@@ -80,6 +80,10 @@ static const struct guest_param programs_options[] = {
                         "further servers with their own commands, as in sentinel:3,proxy:1"},
     [CLUSTER_ZOOKEEPER] = {"zookeeper", GUEST_NUMBER, LIMITED, "1..9", NULL,
                            "the number of ZooKeeper servers that the programs use: s1, s2, ..."},
+    [CLUSTER_NAMES] = {"names", GUEST_WORD, GUEST_KEYED, NULL, NULL,
+                       "the names of the nodes, in place of nodes=, as in db0,db1,db2"},
+    [CLUSTER_OTHERS] = {"others", GUEST_WORD, GUEST_KEYED, NULL, NULL,
+                        "the names of further servers, as in proxy,cache"},
 };
 static const struct guest_param maelstrom_options[] = {
     COMMON_OPTIONS,
@@ -109,20 +113,14 @@ static bool is_maelstrom(const struct guest *guest)
     return guest->options == maelstrom_options;
 }
 
-bool cluster_runs(const struct guest *guest, const char *program, struct span process, bool client)
+bool cluster_runs(const struct scenario *scenario, const char *program, struct span process,
+                  bool client)
 {
-    struct span stem = process; /* the name of its group, or else "n" or "s" */
+    const struct span group = client ? span_text("client") : scenario_group_of(scenario, process);
 
-    while (stem.len > 0 && stem.at[stem.len - 1] >= '0' && stem.at[stem.len - 1] <= '9') {
-        stem.len--;
-    }
-    if (!layers_have(guest, LAYER_CLUSTER) || (client ? is_maelstrom(guest) : span_is(stem, "s"))) {
-        return false;
-    }
-    if (client || span_is(stem, "n")) {
-        stem = span_text(client ? "client" : "node");
-    }
-    return span_is(process, program) || span_is(stem, program);
+    return layers_have(scenario->guest, LAYER_CLUSTER) &&
+           !(client ? is_maelstrom(scenario->guest) : span_is(group, "servers")) &&
+           (span_is(process, program) || span_is(group, program));
 }
 
 static uint32_t first_node(const struct guest_value *options)
@@ -249,8 +247,6 @@ static enum err add_servers(struct guest_run *run, struct text *why)
 
     if (cluster->maelstrom) {
         (void)groups_read((struct span){0}, 0, cluster->node_count, &cluster->groups);
-    } else if (!groups_take(run, why)) {
-        return ERR_RANGE;
     }
     if (cluster->workload->kind != 0) {
         service_set_servers(run, nodes->first, nodes->count);
@@ -290,7 +286,7 @@ static enum err build(struct guest_run *run, struct text *why)
     if (!take_isolation(run, why) || (cluster->maelstrom && !take_sizes(run, why))) {
         return ERR_RANGE;
     }
-    if (!take_survives(run, why)) {
+    if ((!cluster->maelstrom && !groups_take(run, why)) || !take_survives(run, why)) {
         return ERR_RANGE;
     }
     if (cluster->maelstrom) {

@@ -9,7 +9,7 @@
 #include "base/map.h"
 #include "sim/cluster/cluster.h"
 #include "sim/layers/layers_run.h"
-#include "sim/programs/programs.h"
+#include "sim/programs/hosts.h"
 #include "sim/runner/workload.h"
 #include "sim/service/service_guest.h"
 
@@ -39,7 +39,9 @@ enum cluster_option {
     CLUSTER_KEY_WRITES,
     CLUSTER_TWINS = CLUSTER_TOPOLOGY, /* from here on: only programs_guest */
     CLUSTER_GROUPS,
-    CLUSTER_ZOOKEEPER
+    CLUSTER_ZOOKEEPER,
+    CLUSTER_NAMES,
+    CLUSTER_OTHERS
 };
 enum cluster_topology {
     TOPOLOGY_GRID,
@@ -70,7 +72,8 @@ struct cluster_store {
     uint64_t merged[2], clocks[2]; /* lww-kv: for each replica, its last merge and its time */
 };
 
-#define CLUSTER_GROUPS_MAX 5u /* with the nodes */
+#define CLUSTER_OTHERS_GROUP "others"
+#define CLUSTER_GROUPS_MAX   5u /* with the nodes */
 struct cluster_group {
     char name[21];
     uint32_t first, count; /* processes */
@@ -118,6 +121,15 @@ uint32_t groups_find(const struct cluster_groups *groups, uint32_t process);
 bool groups_name(const struct guest_value *options, uint32_t index, char name[32]);
 /* The role of a group. Its name points into `groups`. */
 struct guest_role groups_role(const struct cluster_groups *groups, uint32_t index);
+/* Is this word a role, a verb or a placeholder? */
+bool groups_name_is_taken(const struct guest *guest, const char *name);
+
+/* ---- hosts: cluster_hosts.c ---- */
+
+/* These return false, with the reason in `why`, after a mistake. */
+bool hosts_check_names(const struct guest_run *run, struct text *why);
+bool hosts_check(struct guest_run *run, const char *name, const struct program_host *host,
+                 struct text *why);
 
 /* ---- the ensemble: cluster_zookeeper.c ---- */
 

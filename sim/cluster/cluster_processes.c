@@ -9,7 +9,7 @@
 #include "sim/templates/templates.h"
 #include "sim/world/twin.h"
 
-#define LIST_BYTES ((size_t)CLUSTER_NODES_MAX * 24)
+#define LIST_BYTES ((size_t)CLUSTER_NODES_MAX * 32)
 
 /* ---- placeholders ---- */
 
@@ -36,9 +36,11 @@ struct cluster_list {
 
 /* Ids count within a group. Those of clients continue after the nodes. A twin has the `process` of
  * its original, and may have another `host`. */
-static void identity_init(struct identity *identity, const struct cluster_run *cluster,
-                          const char *name, uint32_t process, uint32_t host)
+static void identity_init(struct identity *identity, const struct guest_run *run, const char *name,
+                          uint32_t process, uint32_t host)
 {
+    const struct cluster_run *cluster = cluster_run(run);
+    struct program_host entries;
     uint32_t group = groups_find(&cluster->groups, process);
     struct text text;
 
@@ -50,7 +52,8 @@ static void identity_init(struct identity *identity, const struct cluster_run *c
     text_init(&text, identity->id, sizeof(identity->id));
     text_u64(&text, process - cluster->groups.at[identity->group].first + cluster->first);
     text_init(&text, identity->address, sizeof(identity->address));
-    text_format(&text, "10.0.%u.%u", (host + 1) / 256, (host + 1) % 256);
+    host_init(&entries, &(struct parts_owner){guest_programs(run), name, "", false}, host);
+    host_put_address(entries.address, &text);
     identity->table[AT_NAME] =
         (struct program_placeholder){"{name}", span_text(identity->name), NULL};
     identity->table[AT_ID] = (struct program_placeholder){"{id}", span_text(identity->id), NULL};
@@ -69,8 +72,7 @@ static void list_init(struct cluster_list *list, const struct guest_run *run,
         char name[32];
 
         (void)run->guest->server_name(run->options, group->first + i, name);
-        identity_init(&list->members[i], cluster_run(run), name, group->first + i,
-                      group->first + i);
+        identity_init(&list->members[i], run, name, group->first + i, group->first + i);
         list->tables[i] = list->members[i].table;
         text_format(&text, "%s%s", i == 0 ? "" : ",", name);
     }
@@ -130,7 +132,7 @@ static const struct program_setup *fill_action(struct guest_run *run, uint32_t t
     const uint32_t process = target == SIM_NONE ? cluster_run(run)->groups.at[0].first : target;
     struct identity own;
 
-    identity_init(&own, cluster_run(run), sim_name(run->sim, process), process, process);
+    identity_init(&own, run, sim_name(run->sim, process), process, process);
     return fill(run, &own, &own, command, setup);
 }
 
@@ -212,7 +214,7 @@ bool cluster_has_done_steps(const struct guest_run *run, struct text *why)
 
     return has_succeeded(run, PART_PREPARE, &cluster->preparing, why) &&
            has_succeeded(run, PART_INIT, &cluster->initialising, why) &&
-           has_succeeded(run, PART_FORM, &cluster->forming, why);
+           has_succeeded(run, PART_FORM, &cluster->forming, why) && guest_hosts_are_ready(run, why);
 }
 
 bool cluster_is_formed(const struct guest_run *run, struct text *why)
@@ -250,6 +252,32 @@ static bool may_change(const struct guest_run *run, const struct identity *own)
             actions_have(guest_programs(run), PART_JOIN));
 }
 
+/* The health check gets its placeholders here. NULL when out of memory. */
+static const struct program_host *
+describe_host(struct guest_run *run, const struct parts_owner *owner, const struct identity *own)
+{
+    static const char *const none[] = {NULL};
+    struct program_host *host = mem_get(run->mem, sizeof(*host));
+    const struct program_setup *check;
+
+    if (host == NULL) {
+        return NULL;
+    }
+    host_init(host, owner, own->process);
+    host->keeps_data =
+        own->process < cluster_run(run)->groups.end && parts_find(owner, PART_TESTS) == NULL;
+    if (host_entry(host, PART_READY)[0] == NULL) {
+        return host;
+    }
+    check =
+        fill(run, own, NULL,
+             &(struct program_command){.words = host_entry(host, PART_READY), .environment = none},
+             &(struct program_setup){.programs = owner->programs});
+    host->entries[PART_READY - PART_ROOT] =
+        check == NULL ? none : (const char *const *)check->words;
+    return check == NULL ? NULL : host;
+}
+
 /* NULL, with the reason in `why`, if the process has no command or memory has run out. */
 static const struct program_setup *prepare(struct guest_run *run, const struct parts_owner *owner,
                                            const struct identity *own, struct text *why)
@@ -280,7 +308,9 @@ static const struct program_setup *prepare(struct guest_run *run, const struct p
         command = next != NULL ? next : command;
         setup.renew = renew;
     }
-    command = parts_wrap(run->mem, command, owner);
+    setup.host = describe_host(run, owner, own);
+    command = setup.host == NULL ? NULL : host_adapt(run->mem, setup.host, command);
+    command = command == NULL ? NULL : parts_wrap(run->mem, command, owner);
     if (command == NULL) {
         return NULL;
     }
@@ -295,7 +325,8 @@ static const struct program_setup *prepare(struct guest_run *run, const struct p
                       ? step_files
                       : NULL;
     setup.has_pipes = cluster_run(run)->maelstrom;
-    setup.tests = parts_find_tests(owner) == NULL ? NULL : parts_find_tests(owner)->words[0];
+    setup.tests =
+        parts_find(owner, PART_TESTS) == NULL ? NULL : parts_find(owner, PART_TESTS)->words[0];
     return fill(run, own, NULL, command, &setup);
 }
 
@@ -305,8 +336,14 @@ static enum err add(struct guest_run *run, const struct parts_owner *owner,
     struct cluster_run *cluster = cluster_run(run);
     const uint32_t process = sim_count(run->sim);
     const bool server = process < cluster->groups.end;
-    struct sim_program *program = programs_make(run, prepare(run, owner, own, why));
+    const struct program_setup *setup = prepare(run, owner, own, why);
+    struct sim_program *program = programs_make(run, setup);
 
+    if (setup != NULL && process < GUEST_PROCESS_MAX) {
+        guest_hosts(run)->at[process] = setup->host;
+        guest_hosts(run)->has_addresses |= setup->host->address != host_usual_address(process);
+        program = hosts_check(run, owner->process, setup->host, why) ? program : NULL;
+    }
     if (server ? cluster->maelstrom : cluster->workload->kind != 0) {
         program = cluster_adapter(run, process, program);
     }
@@ -391,7 +428,7 @@ enum err cluster_add_client(struct guest_run *run, const char *name, struct text
         sim_add(run->sim, name, &service_client_ops, (struct span){0});
         return ERR_OK;
     }
-    identity_init(&own, cluster, name, process, process);
+    identity_init(&own, run, name, process, process);
     return add(
         run,
         &(struct parts_owner){guest_programs(run), name, "client", process == cluster->groups.end},
@@ -409,7 +446,7 @@ uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t orig
     struct text why;
 
     text_init(&why, room, sizeof(room));
-    identity_init(&own, cluster, apart ? name : first, original,
+    identity_init(&own, run, apart ? name : first, original,
                   apart ? sim_count_with_twins(run->sim) : original);
     own.is_twin = true;
     program =

@@ -33,8 +33,9 @@ const struct program_command *templates_of_host(const struct scenario *scenario,
     own = actions_find(programs, PART_TESTS, host->text);
     return own != NULL ? own
                        : actions_find(programs, PART_TESTS,
-                                      host->kind == SCN_NAME_CLIENT ? span_text("client")
-                                                                    : actions_group_of(host->text));
+                                      host->kind == SCN_NAME_CLIENT
+                                          ? span_text("client")
+                                          : scenario_group_of(scenario, host->text));
 }
 
 /* The name in a path that ends at `end`. */

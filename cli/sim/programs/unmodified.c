@@ -12,6 +12,7 @@
 #include "sim/scenario/verbs.h"
 #include "sim/zk/programs/zk_programs.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -24,11 +25,13 @@
 #define FILES_MAX      8u
 
 static struct program_command commands[UNMODIFIED_MAX];
-static struct program_part parts[UNMODIFIED_MAX];
-static struct unmodified_binding command_bindings[UNMODIFIED_MAX], part_bindings[UNMODIFIED_MAX];
+static struct program_part parts[UNMODIFIED_PARTS_MAX];
+static struct unmodified_binding command_bindings[UNMODIFIED_MAX],
+    part_bindings[UNMODIFIED_PARTS_MAX];
 static const char *files[FILES_MAX + 1];
-static const char *folders[2 * UNMODIFIED_MAX];
+static const char *folders[UNMODIFIED_MAX + UNMODIFIED_PARTS_MAX];
 static char given[4096];
+static bool has_roots;
 static struct programs programs = {
     .commands = commands, .parts = parts, .folders = folders, .memory_mib = PROGRAM_MEMORY_MIB};
 
@@ -48,6 +51,17 @@ bool unmodified_is_possible(const char *option)
                           "`terrarium test-server` or a --guest program");
     }
     return programs.make != NULL;
+}
+
+bool unmodified_expect_roots(const char *place)
+{
+    has_roots = has_roots || unmodified_gain_mounts(place);
+    return has_roots;
+}
+
+bool unmodified_has_roots(void)
+{
+    return has_roots;
 }
 
 /* Should an entry replace one of the same name that came from `earlier`? The command line overrides
@@ -148,14 +162,45 @@ bool unmodified_take(const struct unmodified_source *source, const char *binding
     bool is_part = binding != NULL && binding[strcspn(binding, ".= ")] == '.' &&
                    binding[0] != '.' && binding[strcspn(binding, "= ")] == '=';
 
-    if ((is_part ? programs.part_count : programs.count) == UNMODIFIED_MAX) {
-        cli_error(source->place, "there may be at most 80 programs, and 80 files and steps");
+    if (is_part ? programs.part_count == UNMODIFIED_PARTS_MAX : programs.count == UNMODIFIED_MAX) {
+        cli_error(source->place, "there may be at most 80 programs, and 800 further entries");
         return false;
     }
     if (!(is_part ? take_part : take_command)(source, binding)) {
         return false;
     }
     list_folders();
+    return true;
+}
+
+/* The folder of templates may be in a root, which a later entry can give. Until then, the entry has
+ * the name of the folder, and no command. */
+static bool list_tests(void)
+{
+    for (uint32_t i = 0; i < programs.part_count; i++) {
+        struct program_command *entry = &parts[i].command;
+        const bool is_client = entry->name[0] == 'c' && entry->name[1] <= '9';
+        char group[32];
+        char place[PATH_MAX + 80];
+        struct program_host host;
+        const char *const *words;
+
+        if (parts[i].kind != PART_TESTS || entry->words[1] != NULL) {
+            continue;
+        }
+        snprintf(group, sizeof(group), "%.*s", (int)actions_group_of(span_text(entry->name)).len,
+                 (const char *)actions_group_of(span_text(entry->name)).at);
+        snprintf(place, sizeof(place), "%s: %s.tests",
+                 part_bindings[i].file == NULL ? "--program" : part_bindings[i].file, entry->name);
+        host_init(
+            &host,
+            &(struct parts_owner){&programs, entry->name, is_client ? "client" : group, false}, 0);
+        words = unmodified_list_tests(place, entry->words[0], &host);
+        if (words == NULL) {
+            return false;
+        }
+        entry->words = words;
+    }
     return true;
 }
 
@@ -172,7 +217,8 @@ static void note_option(const char *option, const char *value)
 static bool take(const char *binding)
 {
     if (!unmodified_is_possible("--program") ||
-        !unmodified_take(&(struct unmodified_source){.place = "--program"}, binding)) {
+        !unmodified_take(&(struct unmodified_source){.place = "--program"}, binding) ||
+        !list_tests()) {
         return false;
     }
     note_option("--program", binding);
@@ -191,7 +237,7 @@ static bool take_file(const char *path)
         cli_error("--programs", "expected the name of a file, at most eight times");
         return false;
     }
-    if (!unmodified_is_possible("--programs") || !unmodified_read_file(path)) {
+    if (!unmodified_is_possible("--programs") || !unmodified_read_file(path) || !list_tests()) {
         return false;
     }
     files[count] = path;
@@ -268,7 +314,7 @@ static bool is_member(const struct scenario *scenario, const struct scn_name *na
                       const char *group)
 {
     return (name->kind == SCN_NAME_SERVER || name->kind == SCN_NAME_CLIENT) &&
-           cluster_runs(scenario->guest, group, name->text, name->kind == SCN_NAME_CLIENT);
+           cluster_runs(scenario, group, name->text, name->kind == SCN_NAME_CLIENT);
 }
 
 static bool is_used(const struct scenario *scenario, const struct program_command *command)
@@ -385,6 +431,21 @@ static bool has_server_named(const struct scenario *scenario, const struct progr
     return false;
 }
 
+static const char *find_unknown_host(const struct scenario *scenario, const char *const *names)
+{
+    for (; *names != NULL; names++) {
+        uint32_t i = 0;
+
+        while (i < scenario->name_count && !span_is(scenario->names[i].text, *names)) {
+            i++;
+        }
+        if (i == scenario->name_count) {
+            return *names;
+        }
+    }
+    return NULL;
+}
+
 static bool parts_fit(const struct scenario *scenario)
 {
     for (uint32_t i = 0; i < programs.part_count; i++) {
@@ -404,6 +465,10 @@ static bool parts_fit(const struct scenario *scenario)
         } else if (parts[i].kind < PART_LEAVE && !has_owner(scenario, &parts[i]) &&
                    !may_be_idle(scenario, name, part_bindings[i].file)) {
             why = "no process or group has this name";
+        } else if (parts[i].kind == PART_AFTER &&
+                   !may_be_idle(scenario, "", part_bindings[i].file) &&
+                   find_unknown_host(scenario, parts[i].command.words) != NULL) {
+            why = "it names a host that the scenario lacks";
         }
         if (why != NULL) {
             fprintf(cli_message(), "%s: %s.%s has no effect, because %s\n", scenario->file, name,

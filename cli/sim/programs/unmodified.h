@@ -3,9 +3,10 @@
 #define CLI_SIM_PROGRAMS_UNMODIFIED_H
 
 #include "sim/load/host.h"
-#include "sim/programs/parts.h"
+#include "sim/programs/hosts.h"
 
-#define UNMODIFIED_MAX 80u /* commands */
+#define UNMODIFIED_MAX       80u /* commands */
+#define UNMODIFIED_PARTS_MAX 800u
 
 extern const struct cli_programs unmodified_programs;
 /* Call this once, before a scenario is parsed. */
@@ -22,6 +23,10 @@ struct unmodified_source {
 bool unmodified_take(const struct unmodified_source *source, const char *binding);
 /* Accept an unsupported feature, whose name must stay valid. Prints an error on failure. */
 bool unmodified_accept(const char *place, const char *feature);
+/* Announce an entry `root`. A command that this machine lacks is then no mistake. This may start the
+ * simulator again. Prints an error on failure. */
+bool unmodified_expect_roots(const char *place);
+bool unmodified_has_roots(void);
 /* The nth file of --programs, or NULL. */
 const char *unmodified_file(uint32_t nth);
 
@@ -51,13 +56,24 @@ bool unmodified_parse(const struct unmodified_source *source, const char *bindin
 bool unmodified_parse_part(const struct unmodified_source *source, const char *binding,
                            struct program_part *part);
 
+/* ---- unmodified_hosts.c ---- */
+/* The words are allocated, and may be changed. Prints an error on failure. */
+bool unmodified_check_host_entry(const char *place, enum part_kind kind, char **words);
+/* Replace PROGRAM_BRACE. */
+void unmodified_unescape(char *word);
+
+/* ---- unmodified_user.c ---- */
+/* Prints an error on failure. */
+bool unmodified_gain_mounts(const char *place);
+
 /* ---- unmodified_actions.c ---- */
 /* Prints an error if not. */
 bool unmodified_actions_fit(const struct scenario *scenario, const struct programs *programs);
 
 /* ---- unmodified_tests.c ---- */
-/* The words of a PART_TESTS for this folder, which are never freed. Prints an error on failure. */
-const char *const *unmodified_list_tests(const char *place, const char *folder);
+/* The words of a PART_TESTS for this folder of the host, which are never freed. Prints an error on failure. */
+const char *const *unmodified_list_tests(const char *place, const char *folder,
+                                         const struct program_host *host);
 /* Prints an error if not. */
 bool unmodified_tests_fit(const struct scenario *scenario, const struct programs *programs);
 

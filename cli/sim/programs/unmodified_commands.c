@@ -30,7 +30,7 @@ struct command_room {
     char inherited[3][PATH_MAX];
     char *words[COMMAND_BYTES + 2];
     const char *environment[COMMAND_BYTES + 16], *server_words[20];
-    const char *const *tests;
+    char **list;                 /* the words of an entry of a host */
     const char *place;           /* valid while it is parsed */
     struct command_room *before; /* for leak checkers */
 };
@@ -104,7 +104,8 @@ static int executable_error(const char *path)
     return S_ISREG(status.st_mode) ? 0 : EACCES;
 }
 
-static bool find_executable(struct command_room *room, const char *word)
+/* 0, or why it was not found. */
+static int look_up(struct command_room *room, const char *word)
 {
     const char *folders = variable(room->environment, "PATH=", 4);
     int error = ENOENT;
@@ -121,6 +122,13 @@ static bool find_executable(struct command_room *room, const char *word)
         error = executable_error(room->path) == 0 ? 0 : ENOENT;
         folders += folders[len] == 0 ? len : len + 1;
     }
+    return error;
+}
+
+static bool find_executable(struct command_room *room, const char *word)
+{
+    const int error = look_up(room, word);
+
     return error == 0 || refuse(room, "%s: %s", word, pipe_exec_remedy(word, error));
 }
 
@@ -334,9 +342,14 @@ static bool parse_command(struct command_room *room, const char *here, const cha
     *command = (struct program_command){.name = room->text,
                                         .path = room->path,
                                         .words = (const char *const *)words,
-                                        .environment = room->environment};
+                                        .environment = room->environment,
+                                        .own_variables = (uint32_t)(words - room->words)};
     if (words[0] == NULL) {
         return refuse(room, "expected a command after %s=", room->text);
+    }
+    if (!is_server && unmodified_has_roots()) { /* it may be looked up in one */
+        command->path = look_up(room, words[0]) == 0 ? room->path : words[0];
+        return true;
     }
     if (needs_shell(words)) {
         return refuse(room, "the command runs without a shell; write sh -c 'COMMAND' to get one");
@@ -411,10 +424,34 @@ static bool parse_tests(struct command_room *room, const char *here, const char 
     }
     memcpy(room->path, name.at, name.len);
     folder = with_here(room->path, here);
-    room->tests = folder == NULL ? NULL : unmodified_list_tests(room->place, folder);
-    free(folder);
-    part->command = (struct program_command){.name = room->text, .words = room->tests};
-    return room->tests != NULL;
+    room->words[0] = folder;
+    part->command =
+        (struct program_command){.name = room->text, .words = (const char *const *)room->words};
+    return folder != NULL || refuse(room, "out of memory");
+}
+
+static bool parse_host_entry(struct command_room *room, const char *here, const char *value,
+                             struct program_part *part)
+{
+    const size_t len = strlen(value);
+    char *storage = len > TEXT_BYTES ? NULL : malloc(len + 1);
+    bool good;
+
+    room->list = storage == NULL ? NULL : calloc(len + 1, sizeof(*room->list));
+    good = room->list != NULL;
+    if (good) {
+        pipe_split(value, storage, room->list);
+    }
+    for (char **word = room->list; good && *word != NULL; word++) {
+        *word = with_here(*word, here);
+        good = *word != NULL;
+    }
+    free(storage);
+    part->command =
+        (struct program_command){.name = room->text, .words = (const char *const *)room->list};
+    return (good || refuse(room, "an entry may have at most %u bytes", TEXT_BYTES)) &&
+           (part->kind != PART_ROOT || unmodified_expect_roots(room->place)) &&
+           unmodified_check_host_entry(room->place, part->kind, room->list);
 }
 
 /* action.NAME=COMMAND */
@@ -474,7 +511,8 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
         return refuse(room,
                       "expected NAME, NAME.file, NAME.prepare, NAME.init or NAME.form before the = "
                       "(docs/simulate/your-servers.md), NAME.tests (docs/simulate/templates.md), "
-                      "or action.NAME, NAME.leave, NAME.join, "
+                      "an entry such as NAME.root (docs/simulate/images.md), or action.NAME, "
+                      "NAME.leave, NAME.join, "
                       "NAME.next or NAME.rollback (docs/simulate/actions.md)");
     }
     memcpy(room->text, binding, owner_len);
@@ -487,6 +525,9 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
     }
     if (part->kind == PART_TESTS) {
         return parse_tests(room, source->here, binding + len + 1, part);
+    }
+    if (part->kind >= PART_ROOT && part->kind <= PART_READY) {
+        return parse_host_entry(room, source->here, binding + len + 1, part);
     }
     good = part->kind == PART_FILE ? parse_file(room, source->here, binding + len + 1, part)
                                    : parse_command(room, source->here, binding, len,

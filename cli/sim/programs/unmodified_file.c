@@ -268,6 +268,20 @@ static bool take_entry(struct reading *reading, char *line)
     return good;
 }
 
+/* The command of a host may come before its root. */
+static bool mentions_root(const char *text)
+{
+    for (const char *line = text; *line != 0; line += strcspn(line, "\n"), line += *line != 0) {
+        const size_t len = strcspn(line, BLANKS ":=#\n");
+
+        if (len > 5 && strncmp(line + len - 5, ".root", 5) == 0 &&
+            strncmp(line, "action.", 7) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool take_entries(struct reading *reading)
 {
     const char *start = reading->rest;
@@ -277,6 +291,9 @@ static bool take_entries(struct reading *reading)
         for (char *at = reading->rest; (at = strchr(at, '\r')) != NULL;) {
             *at = '\n';
         }
+    }
+    if (mentions_root(start) && !unmodified_expect_roots(reading->source.file)) {
+        return false;
     }
     while (reading->rest != NULL) {
         char *line = take_line(reading);

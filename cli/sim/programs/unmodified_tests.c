@@ -1,5 +1,6 @@
 /* unmodified_tests.c - finds the test commands in the folder of NAME.tests, and names the mistakes
  * that would keep one of them from running (docs/simulate/templates.md). */
+#define _GNU_SOURCE
 #include "cli/sim/programs/unmodified.h"
 
 #include "base/nearest.h"
@@ -11,11 +12,14 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <linux/openat2.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #define COMMANDS_MAX 500u /* of one entry */
@@ -26,6 +30,7 @@
 
 struct listing {
     const char *place;
+    const struct program_host *host;
     char **words; /* the folder, the commands, and NULL */
     uint32_t count;
 };
@@ -45,6 +50,32 @@ __attribute__((format(printf, 3, 4))) static bool refuse(const struct listing *l
     va_end(values);
     cli_error(listing->place, room);
     return false;
+}
+
+/* The file of this machine that the host sees at this path. It is empty if there is none. */
+static const char *locate(const struct listing *listing, const char *path, char real[PATH_MAX])
+{
+    const char *const *copy = host_find_copy(listing->host, path);
+    const struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_IN_ROOT};
+    char link[40];
+    int root;
+    int file;
+
+    if (host_root(listing->host) == NULL) {
+        return path;
+    }
+    if (copy != NULL) {
+        snprintf(real, PATH_MAX, "%s%s", copy[0], host_path_below(path, copy[1]));
+        return real;
+    }
+    root = open(host_root(listing->host), O_PATH | O_CLOEXEC);
+    file = (int)syscall(SYS_openat2, root, path, &how, sizeof(how));
+    snprintf(link, sizeof(link), "/proc/self/fd/%d", file);
+    memset(real, 0, PATH_MAX);
+    (void)!readlink(link, real, PATH_MAX - 1);
+    close(file);
+    close(root);
+    return real;
 }
 
 /* ---- one file ---- */
@@ -126,10 +157,12 @@ static bool take_other_program(const struct listing *listing, const char *path, 
 static bool take_file(struct listing *listing, const char *template, const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
+    char room[PATH_MAX];
+    const char *real = locate(listing, path, room);
     const char *mistake;
 
     if (test_kind_of(span_text(name)) == TEST_KINDS) {
-        return access(path, X_OK) != 0 || take_other_program(listing, path, name);
+        return access(real, X_OK) != 0 || take_other_program(listing, path, name);
     }
     if (!is_plain_name(name) || !is_plain_name(template)) {
         return refuse(listing, path,
@@ -137,13 +170,13 @@ static bool take_file(struct listing *listing, const char *template, const char 
                       "digits and signs of _-.+",
                       NAME_BYTES - 1);
     }
-    if (access(path, X_OK) != 0) {
+    if (access(real, X_OK) != 0) {
         return refuse(listing, path,
                       errno == ENOENT ? "this link leads to no file"
                                       : "this test command is not executable; run chmod +x on it, "
                                         "or begin its name with " HELPER);
     }
-    mistake = check_start(path);
+    mistake = check_start(real);
     if (mistake != NULL) {
         return refuse(listing, path, "%s", mistake);
     }
@@ -158,12 +191,18 @@ static bool take_file(struct listing *listing, const char *template, const char 
 /* ---- folders ---- */
 
 /* Editors keep hidden files, and copies that end with ~. */
-static int is_listed(const struct dirent *entry)
+static bool is_listed(const char *name)
 {
-    const char *name = entry->d_name;
-
     return name[0] != '.' && name[strlen(name) - 1] != '~' &&
            strncmp(name, HELPER, strlen(HELPER)) != 0;
+}
+
+static void consider(struct span name, const char *after, char next[NAME_MAX + 1])
+{
+    if (name.len > 0 && name.len <= NAME_MAX && span_compare(name, span_text(after)) > 0 &&
+        (next[0] == 0 || span_compare(name, span_text(next)) < 0)) {
+        snprintf(next, NAME_MAX + 1, "%.*s", (int)name.len, (const char *)name.at);
+    }
 }
 
 static int order_names(const struct dirent **one, const struct dirent **other)
@@ -171,50 +210,97 @@ static int order_names(const struct dirent **one, const struct dirent **other)
     return strcmp((*one)->d_name, (*other)->d_name);
 }
 
+/* Replace the name by the next one in the folder, to which the entry `copy` can add. `first` is the
+ * next of the folder's own entries, or NULL. Returns false after the last name. */
+static bool advance(const struct listing *listing, const char *folder, const struct dirent *first,
+                    char name[NAME_MAX + 1])
+{
+    char next[NAME_MAX + 1] = "";
+
+    consider(span_text(first == NULL ? "" : first->d_name), name, next);
+    for (const char *const *copy = host_entry(listing->host, PART_COPY); *copy != NULL; copy += 2) {
+        const char *rest = host_path_below(copy[1], folder);
+
+        if (rest != NULL && rest[0] != 0) {
+            consider(span_make(rest + 1, strcspn(rest + 1, "/")), name, next);
+        }
+    }
+    memcpy(name, next, sizeof(next));
+    return name[0] != 0;
+}
+
+static bool is_folder(const struct listing *listing, const char *path)
+{
+    char room[PATH_MAX];
+    struct stat status;
+
+    for (const char *const *copy = host_entry(listing->host, PART_COPY); *copy != NULL; copy += 2) {
+        if (host_path_below(copy[1], path) != NULL && strcmp(copy[1], path) != 0) {
+            return true;
+        }
+    }
+    return stat(locate(listing, path, room), &status) == 0 && S_ISDIR(status.st_mode);
+}
+
 /* Take the files of the folder, or with `deeper` those of its subfolders. */
+// NOLINTNEXTLINE(misc-no-recursion): it has two levels
 static bool take_folder(struct listing *listing, const char *folder, bool deeper)
 {
-    struct dirent **entries;
-    const int count = scandir(folder, &entries, is_listed, order_names);
-    bool good = true;
+    char path[PATH_MAX];
+    char name[NAME_MAX + 1] = "";
+    struct dirent **entries = NULL;
+    const int count = scandir(locate(listing, folder, path), &entries, NULL, order_names);
+    bool good = count >= 0 || errno == ENOENT || refuse(listing, folder, "%s", strerror(errno));
 
-    if (count < 0) {
-        return refuse(listing, folder, "%s", strerror(errno));
-    }
-    for (int i = 0; i < count; i++) {
-        char path[PATH_MAX];
-        struct stat status;
-        const int len = snprintf(path, sizeof(path), "%s/%s", folder, entries[i]->d_name);
-        const bool is_folder = stat(path, &status) == 0 && S_ISDIR(status.st_mode);
-
-        good = good && (len < PATH_MAX || refuse(listing, folder, "%s", strerror(ENAMETOOLONG)));
-        if (good && is_folder == deeper) {
+    for (int i = 0; good && advance(listing, folder, i < count ? entries[i] : NULL, name);) {
+        i += i < count && strcmp(entries[i]->d_name, name) == 0 ? 1 : 0;
+        good = snprintf(path, sizeof(path), "%s/%s", folder, name) < PATH_MAX ||
+               refuse(listing, folder, "%s", strerror(ENAMETOOLONG));
+        if (good && is_listed(name) && is_folder(listing, path) == deeper) {
             good = deeper ? take_folder(listing, path, false)
                           : take_file(listing, strrchr(folder, '/') + 1, path);
         }
+    }
+    for (int i = 0; i < count; i++) {
         free(entries[i]);
     }
     free(entries);
     return good;
 }
 
-/* A folder with commands of its own is a single template. */
-const char *const *unmodified_list_tests(const char *place, const char *folder)
+static char *find_top(const struct listing *listing, const char *folder)
 {
-    struct listing listing = {place, calloc(COMMANDS_MAX + 2, sizeof(char *)), 1};
-    char *real = listing.words == NULL ? NULL : realpath(folder, NULL);
+    char *top = host_root(listing->host) == NULL ? realpath(folder, NULL) : strdup(folder);
 
-    if (real == NULL) {
-        (void)refuse(&listing, folder, "%s; expected the folder of the test templates",
-                     strerror(errno));
+    for (size_t len = top == NULL ? 0 : strlen(top); len > 1 && top[len - 1] == '/';) {
+        top[--len] = 0;
+    }
+    if (top == NULL || top[0] != '/' || !is_folder(listing, top)) {
+        (void)refuse(listing, folder,
+                     "expected the folder of the test templates, but %s has no such folder",
+                     host_root(listing->host) == NULL ? "this machine" : "the root");
+        free(top);
+        return NULL;
+    }
+    return top;
+}
+
+/* A folder with commands of its own is a single template. */
+const char *const *unmodified_list_tests(const char *place, const char *folder,
+                                         const struct program_host *host)
+{
+    struct listing listing = {place, host, calloc(COMMANDS_MAX + 2, sizeof(char *)), 1};
+    char *top = listing.words == NULL ? NULL : find_top(&listing, folder);
+
+    if (top == NULL) {
         free(listing.words);
         return NULL;
     }
-    listing.words[0] = real;
-    if (take_folder(&listing, real, false) &&
-        (listing.count > 1 || take_folder(&listing, real, true)) &&
+    listing.words[0] = top;
+    if (take_folder(&listing, top, false) &&
+        (listing.count > 1 || take_folder(&listing, top, true)) &&
         (listing.count > 1 ||
-         refuse(&listing, real,
+         refuse(&listing, top,
                 "neither this folder nor its subfolders have a test command, such as "
                 "main/parallel_driver_write" MANUAL))) {
         return (const char *const *)listing.words;

@@ -19,9 +19,8 @@ void random_put_name(struct world *world, uint64_t index)
 
 bool random_is_node(const struct world *world, uint32_t server)
 {
-    const struct span name = world->names[server];
-
-    return !layers_have(world->guest, LAYER_CLUSTER) || (name.at[0] == 'n' && name.at[1] <= '9');
+    return !layers_have(world->guest, LAYER_CLUSTER) ||
+           span_is(scenario_group_of(world->scenario, world->names[server]), "node");
 }
 
 uint32_t random_node_count(const struct world *world)
@@ -52,12 +51,20 @@ static struct span without_number(struct span name)
     return name;
 }
 
+/* The servers of others= are alike only if their names are. */
+static struct span group_name(const struct world *world, struct span name)
+{
+    return span_is(scenario_group_of(world->scenario, name), "node") ? span_text("node")
+                                                                     : without_number(name);
+}
+
 uint64_t random_group_of(const struct world *world, struct span name)
 {
     uint64_t group = 0;
 
     for (uint32_t i = 0; i < world->servers; i++) {
-        group |= span_equal(without_number(world->names[i]), without_number(name)) ? 1ull << i : 0;
+        group |=
+            span_equal(group_name(world, world->names[i]), group_name(world, name)) ? 1ull << i : 0;
     }
     return group;
 }

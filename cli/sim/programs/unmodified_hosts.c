@@ -1,0 +1,196 @@
+/* unmodified_hosts.c - checks the entries that describe a host (docs/simulate/images.md). Each is a
+ * list of words. */
+#include "cli/sim/programs/unmodified.h"
+
+#include "command/command.h"
+#include "sim/programs/hosts.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#define MANUAL          " (docs/simulate/images.md)"
+#define PLAIN_SIGNS     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
+#define DISK_PATH_BYTES 200u
+#define VOLUME_BYTES    100u
+#define HOST_NAME_BYTES 253u
+
+static bool refuse(const char *place, const char *word, const char *why)
+{
+    char room[2 * PATH_MAX];
+    struct text text;
+
+    text_init(&text, room, sizeof(room));
+    text_quoted(&text, span_text(word));
+    text_format(&text, "%s%s" MANUAL, word[0] == 0 ? "" : ": ", why);
+    cli_error(place, room);
+    return false;
+}
+
+static bool is_plain(const char *word, size_t most)
+{
+    return word[0] != 0 && word[strspn(word, PLAIN_SIGNS)] == 0 && strlen(word) <= most;
+}
+
+/* ---- paths ---- */
+
+/* "/a//b/./" becomes "/a/b". */
+static void tidy_path(char *path)
+{
+    char *to = path;
+
+    for (const char *at = path; *at != 0; at++) {
+        if (at[0] != '/' ||
+            (strchr("/", at[1]) == NULL && (at[1] != '.' || strchr("/", at[2]) == NULL))) {
+            *to++ = *at;
+        } else if (at[1] == '.') {
+            at++;
+        }
+    }
+    *to = 0;
+}
+
+static bool take_target(const char *place, char *path, size_t most)
+{
+    static const char *const private[] = {"/dev", "/proc", "/sys", "/tmp/.simulator", PROGRAM_DISK};
+    const char *up = strstr(path, "/..");
+
+    if (path[0] != '/' || strlen(path) > most || (up != NULL && strchr("/", up[3]) != NULL)) {
+        return refuse(place, path, "expected a short absolute path in the root, without ..");
+    }
+    tidy_path(path);
+    for (size_t i = 0; i < sizeof(private) / sizeof(private[0]); i++) {
+        if (path[0] == 0 || strcmp(path, "/tmp") == 0 ||
+            host_path_below(path, private[i]) != NULL) {
+            return refuse(place, path[0] == 0 ? "/" : path,
+                          "the simulator provides this path, so nothing can be mounted there");
+        }
+    }
+    return true;
+}
+
+/* Links stay, so that the name of an image's folder is in every message. */
+static bool take_source(const char *place, char **word, bool is_root)
+{
+    char folder[PATH_MAX] = "";
+    char whole[2 * PATH_MAX];
+    struct stat status;
+
+    if (stat(*word, &status) != 0) {
+        snprintf(whole, sizeof(whole), "%s%s", strerror(errno),
+                 is_root ? "; unpack the image there, which `make images` does in a project of "
+                           "`sim new --compose`"
+                         : "");
+        return refuse(place, *word, whole);
+    }
+    if (!S_ISDIR(status.st_mode) && (is_root || !S_ISREG(status.st_mode))) {
+        return refuse(place, *word,
+                      is_root ? "expected the folder of an unpacked image"
+                              : "only a file or a folder can be copied");
+    }
+    if (**word != '/' && unmodified_find_folder(".", folder)) {
+        snprintf(whole, sizeof(whole), "%s/%s", folder, *word);
+        free(*word);
+        *word = strdup(whole);
+    }
+    return *word != NULL || refuse(place, "", "out of memory");
+}
+
+/* ---- entries ---- */
+
+static bool take_word(const char *place, enum part_kind kind, char **words, uint32_t nth)
+{
+    char *word = words[nth];
+    uint32_t address;
+    uint64_t id;
+
+    switch (kind) {
+    case PART_ROOT:
+        return take_source(place, &words[nth], true);
+    case PART_DISK:
+        return take_target(place, word, DISK_PATH_BYTES);
+    case PART_SHARE:
+        return nth % 2 == 1
+                   ? take_target(place, word, PATH_MAX / 2)
+                   : is_plain(word, VOLUME_BYTES) ||
+                         refuse(place, word, "a volume's name has letters, digits and _-.");
+    case PART_COPY:
+        return nth % 2 == 1 ? take_target(place, word, PATH_MAX / 2)
+                            : take_source(place, &words[nth], false);
+    case PART_USER:
+        return (text_parse_u64(span_text(word), &id) == ERR_OK && id < INT32_MAX) ||
+               refuse(place, word, "expected a number, as in the image's /etc/passwd");
+    case PART_DIRECTORY:
+        return word[0] == '/' || refuse(place, word, "expected an absolute path in the root");
+    case PART_HOST_NAMES:
+    case PART_AFTER:
+        return is_plain(word, HOST_NAME_BYTES) ||
+               refuse(place, word, "expected names with letters, digits and _-., between blanks");
+    case PART_ADDRESS:
+        return host_parse_address(span_text(word), &address) ||
+               refuse(place, word, "expected an IPv4 address of a host, such as 172.20.0.5");
+    case PART_ENVIRONMENT:
+        return (word[0] != '=' && strchr(word, '=') != NULL) ||
+               refuse(place, word, "expected KEY=VALUE; put quotes around a value with blanks");
+    case PART_ONCE:
+        return strcasecmp(word, "yes") == 0 || strcasecmp(word, "no") == 0 ||
+               refuse(place, word, "expected yes or no: may the program exit when it is done?");
+    default:
+        return true;
+    }
+}
+
+/* NULL, or what the entry expects instead of so many words. An empty entry undoes an earlier one. */
+static const char *check_count(enum part_kind kind, uint32_t count)
+{
+    if (kind == PART_SHARE || kind == PART_COPY) {
+        return count % 2 == 0 ? NULL
+               : kind == PART_SHARE
+                   ? "expected pairs of a volume's name and a path in the root"
+                   : "expected pairs of your file or folder and a path in the root";
+    }
+    if (kind == PART_USER) {
+        return count != 1 && count <= 2 + HOST_GROUPS_MAX
+                   ? NULL
+                   : "expected the numbers of a user, of its group, and of up to 32 further groups";
+    }
+    return count > 1 && (kind == PART_ROOT || kind == PART_DIRECTORY || kind == PART_ADDRESS ||
+                         kind == PART_ONCE)
+               ? "expected one word; put quotes around a path with blanks"
+               : NULL;
+}
+
+void unmodified_unescape(char *word)
+{
+    for (char *at = word; (at = strstr(at, PROGRAM_BRACE)) != NULL; at++) {
+        memmove(at + 1, at + strlen(PROGRAM_BRACE), strlen(at + strlen(PROGRAM_BRACE)) + 1);
+    }
+}
+
+bool unmodified_check_host_entry(const char *place, enum part_kind kind, char **words)
+{
+    uint32_t count = 0;
+
+    while (words[count] != NULL) {
+        count++;
+    }
+    if (check_count(kind, count) != NULL) {
+        return refuse(place, "", check_count(kind, count));
+    }
+    for (uint32_t nth = 0; nth < count; nth++) {
+        if (kind != PART_ENVIRONMENT && kind != PART_READY) { /* those have placeholders */
+            unmodified_unescape(words[nth]);
+        }
+        if (!take_word(place, kind, words, nth)) {
+            return false;
+        }
+    }
+    if (kind == PART_ONCE && count > 0 && strcasecmp(words[0], "no") == 0) {
+        free(words[0]);
+        words[0] = NULL;
+    }
+    return true;
+}
