@@ -104,7 +104,7 @@ terrarium_test(mutants.explore libraries 30 COMMAND tests/wide/explore.sh build/
 # --- unmodified programs ---
 # A release repeats these with the simulator under ASan and UBSan, where they take about four times as long.
 set(sanitized_programs kernel disk network processes machine exits hangs inside findings groups titles outputs features twins actions
-    systems maelstrom starts templates)
+    systems maelstrom starts templates roots)
 set(sanitized ${quick} tests/support/no_reports.sh ${python} -B)
 function(programs_test name group seconds file)
   cmake_parse_arguments(PARSE_ARGV 4 arg "LONG" "" "NEEDS")
@@ -172,6 +172,7 @@ programs_test(actions simulation 15 actions.py named spared_host input_of_server
 programs_test(actions.zookeeper simulation 10 actions.py zookeeper NEEDS build.release.31ca6d44)
 programs_test(actions.upgrades programs 400 actions.py zookeeper from_apache LONG NEEDS build.release.31ca6d44)
 programs_test(templates simulation 25 templates.py)
+programs_test(roots simulation 6 roots.py)
 programs_test(features simulation 5 features.py)
 programs_test(groups simulation 10 groups.py causes known saved_logs cited_lines assertions)
 programs_test(explained simulation 10 explained.py)

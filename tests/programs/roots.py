@@ -1,0 +1,272 @@
+#!/usr/bin/python3
+"""Tests the entries of docs/simulate/images.md, with roots that are made from this machine's programs.
+
+usage: roots.py PROGRAM [CHECK...]
+"""
+import hashlib
+import os
+import re
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+from harness import PROGRAM, execute, main, printed, sim
+from support.checks import check, expect, expect_text, wait_until
+
+TOOLS = 'sh bash cat chown chroot env flock hostname id ln ls mkdir mv rm sleep stat sync touch getent'
+FILES = ('test.scn', '--programs', 'test.programs')
+NOBODY = 65534
+
+
+def make_root():
+    """The folder `image`, whose name has the signs that separate the options of a mount."""
+    root = Path('image, 1:a')
+    if root.exists():
+        return root
+    for name in TOOLS.split():
+        path = shutil.which(name, path='/usr/bin:/usr/sbin:/bin')
+        for source, target in [(path, f'bin/{name}')] + [(it, it[1:]) for it in re.findall(r'(/\S+) \(', execute('ldd', path))]:
+            (root / target).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(source, root / target)
+    for folder in 'data/inner', 'var/lib', 'run/prepared', 'etc':
+        (root / folder).mkdir(parents=True)
+    (root / 'data/inner/seed').write_text('from the image\n')
+    (root / 'data/link').symlink_to('inner/seed')
+    (root / 'var/lib/db').symlink_to('/data')
+    (root / 'etc/passwd').write_text('root:x:0:0::/:/bin/sh\ndb:x:999:998::/:/bin/sh\n')
+    Path('image').symlink_to(root)
+    return root
+
+
+def write(scripts, entries='', lines='run 1s', cluster=''):
+    """Each host runs its script, prints `done`, and sleeps."""
+    make_root()
+    text = entries + '\n'
+    for name, script in scripts.items():
+        Path(f'{name}.sh').write_text(f'{script}\necho done\nexec sleep 9999\n')
+        own = re.search(rf'(?m)^{name}\.copy =(.*)\n', text)
+        text = text.replace(own[0], '') if own else text
+        text += (f'{name} = bash /start.sh\n{name}.copy = {{here}}/{name}.sh /start.sh{own[1] if own else ""}\n'
+                 f'{name}.root = {{here}}/image\n')
+    Path('test.programs').write_text(text)
+    Path('test.scn').write_text(f'cluster programs {cluster or "names=" + ",".join(scripts)} optional\n{lines}\n')
+    return FILES
+
+
+def run(*arguments, words=(), code=0, **others):
+    return sim('run', *write(*arguments, **others), '--trace', 'messages', *words, code=code)
+
+
+def snapshot(*folders):
+    found = {}
+    for folder in folders:
+        for parent, names, files in os.walk(folder):
+            for path in (Path(parent, name) for name in names + files):
+                status = path.lstat()
+                content = hashlib.sha256(path.read_bytes()).digest() if path.is_file() and not path.is_symlink() else b''
+                found[str(path)] = (status.st_mode, status.st_uid, status.st_mtime_ns, content)
+    return found
+
+
+def settings():
+    script = 'echo "$PWD" "$(hostname)" "$(cat /etc/hostname)"; env; ls /run; ls /usr/bin/python3; getent hosts store.example'
+    output = run({'web': script, 'db-1': 'exec 3<>/dev/tcp/172.20.0.9/1 || echo logged >/proc/1/fd/1'},
+                 'web.directory = /new/place\nweb.names = www alias\nweb.address = 172.20.0.9\n'
+                 'web.environment = a.b=1 "TEXT={brace}name} of {name}" PEERS={peers:{address}}\n'
+                 'db-1.names = db store.example\ndb-1.address = 172.20.0.7')
+    lines = printed(output)
+    for wanted in '/new/place www www', 'a.b=1', 'TEXT={name} of web', 'PEERS=172.20.0.9,172.20.0.7', 'prepared':
+        check(wanted in lines, f'{wanted} is missing in:\n{output}')
+    expect_text('the names of another host', output, r'172\.20\.0\.7 +db store.example db-1')
+    expect_text('its address, and the log of the first process', output, '(?s)connect: Connection refused.*prints: logged')
+    expect_text('a file of this machine', output, 'python3.: No such file')
+    check(not re.search('(?m)^(HOME|LANG)=', '\n'.join(lines)), f'variables are inherited:\n{output}')
+
+
+def users():
+    output = run({'db': 'echo $(id -u) $(id -G); touch /etc/x', 'web': 'chown db /data; chroot --userspec=999:998 / id -un'},
+                 'db.user = 999 998 50\nweb.disk = /data', words=('--strict',))
+    expect_text('the ids', output, '(?s)prints: 999 998 50\n.*/etc/x.: Permission denied')
+    expect_text('a change of the user', output, 'web +prints: db\n')
+
+
+def disks():
+    """Only the simulated disk loses data. The link in the image leads there too."""
+    script = ('echo has $(cat /data/link /var/lib/db/synced /data/unsynced /layer /data/config 2>&-); [ -e /layer ] || {\n'
+              'echo kept >/var/lib/db/synced; sync /data/synced /data; echo lost >/data/unsynced; echo layer >/layer; }')
+    Path('config').write_text('mine\n')
+    output = run({'db': script}, 'db.disk = /var/lib/db/\ndb.copy = {here}/config /data/config',
+                 'at 100ms crash db power for 100ms\nat 1s crash db\nat +1ms wipe db\nat +1ms start db\nat +1s')
+    expect('the files at each start', [line for line in printed(output) if line.startswith('has')],
+           ['has from the image mine', 'has from the image kept layer mine', 'has from the image layer mine'])
+    check('syncs files' not in output, output)
+    expect_text('a full disk', run({'db': 'sleep 1; echo x >/data/new'}, 'db.disk = /data', 'at 500ms full db\nat 2s'),
+                'No space left')
+    expect_text('a copy as the start of a disk', run({'db': 'cat /start/inner/seed'}, 'db.disk = /start\n'
+                                                     'db.copy = {here}/image/data /start'), 'prints: from the image')
+
+
+def unsafe_syncs():
+    script = {'db': 'echo x >/data/inner/log; sync /data/inner/log'}
+    output = run(script, words=('--strict',), code=2)
+    expect_text('the advice', output, 'db syncs files outside its simulated disk.* add /data/inner to the entry db.disk')
+    run(script, 'accept-unsupported = fsync-outside-disk', words=('--strict',))
+    output = run({'db': 'echo x >/data/log; sync /data/log'}, 'db.share = files /data', words=('--strict',), code=2)
+    expect_text('a shared volume', output, 'on the shared volume files.*fsync-on-shared-volume')
+
+
+def shares():
+    """A lock on a shared file excludes the other host, until its holder is killed."""
+    scripts = {'one': 'echo written >/here/file; flock /here/lock sleep 99', 'two': 'sleep 1; flock /there/lock cat /there/file'}
+    output = run(scripts, 'one.share = common /here\ntwo.share = common /there', 'at 3s crash one power\nat +1s')
+    expect_text('the time of the read', output, r' 3\.00\d+ +two +prints: written')
+    sim('twice', *FILES)
+    output = run({'one': 'ls /here; ls /layer; touch /here/old /layer'}, 'one.share = common /here', 'fuzz seeds=1..2\nrun 1s',
+                 words=('--jobs', '1', '--seed', '2'))
+    check('old' not in printed(output) and 'No such file' in output, f'a world sees the files of another:\n{output}')
+
+
+def order():
+    write({'db': 'sleep 2; touch /up', 'web': ':'},
+          'db.ready = sh -c "[ -e /up ] && [ {name} = db ]"\nsetup = sh -c "sleep 1"\nsetup.root = {here}/image\n'
+          'setup.after = db\nsetup.once = Yes\nweb.after = setup', cluster='names=db,web others=setup watchdog=on',
+          lines='within 9s expect formed\nat +1s restart all\nat +1s\nwithin 9s expect recovered')
+    output = sim('run', *FILES, '--trace', 'messages')
+    times = [float(re.search(rf'([\d.]+) +{event}', output)[1])
+             for event in ('db +prints: done', 'db +passes its health check', 'setup +halts: exit code 0', 'web +prints: done')]
+    check(times[0] <= times[1] and times[1] + 1 <= times[2] <= times[3] < times[2] + 0.1, output)
+    expect('the runs of the job', output.count('halts'), 1)
+    output = sim('fuzz', *FILES[1:], write({'db': ':'}, 'job = sh -c :\njob.root = {here}/image\njob.once = yes\njob.after = db',
+                                           'run 2s', 'names=db others=job')[0], '--seeds', '1..3', '--profile', 'crash',
+                 code=(0, 3))
+    expect_text('random worlds', output, '3 worlds, 0 findings')
+    expect_text('a job that fails', run({'db': ':'}, 'job = sh -c "exit 3"\njob.once = yes', cluster='names=db others=job', code=1),
+                'job has ended with exit code 3')
+    for entries, cause in (('db.ready = sh -c "exit 1"\nweb.after = db', 'the health check of db has not succeeded'),
+                           ('db.after = web\nweb.after = db', 'db has not started, because it waits for web')):
+        expect_text(entries, run({'db': ':', 'web': ':'}, entries, 'run 5s', words=('--strict',), code=2), cause)
+
+
+def many_hosts():
+    names = [f'service-{letter}' for letter in 'abcdefghijklmno']
+    output = run(dict.fromkeys(names, ':'), cluster=f'names={names[0]} others={",".join(names[1:])}',
+                 lines='at 100ms crash service-o for 100ms\nat +1s')
+    expect('the hosts', re.findall(r'(\S+) +prints: done', output), names + ['service-o'])
+
+
+def templates():
+    """Commands come from the image, through an absolute link, and from a copy."""
+    root = make_root()
+    (root / 'opt/tests/main').mkdir(parents=True, exist_ok=True)
+    for path, text in ((root / 'bin/driver', 'echo driver in $PWD'), (Path('check'), 'echo check')):
+        path.write_text(f'#!/bin/sh\n{text}\n')
+        path.chmod(0o755)
+    (root / 'opt/tests/main/parallel_driver_a').symlink_to('/bin/driver')
+    ready = '''echo '{"antithesis_setup":{"status":"complete"}}' >$ANTITHESIS_OUTPUT_DIR/sdk.jsonl'''
+    output = run({'db': ':', 'tester1': ready}, 'tester1.tests = /opt/tests/\ntester1.directory = /etc\n'
+                 'tester1.copy = {here}/check /opt/tests/main/finally_b', cluster='names=db service=tests',
+                 lines='client tester1\nwhen formed\nat +0s verify\nwithin 9s expect verified')
+    expect_text('both commands', output, '(?s)prints: driver in /etc.*prints: check')
+
+
+def isolation():
+    """The image has links to this machine's files in the places where the simulator creates files."""
+    root, outside = make_root(), Path('outside').resolve()
+    outside.mkdir()
+    (outside / 'file').write_text('mine\n')
+    for link in 'etc/hosts', 'etc/hostname', 'file-target':
+        (root / link).symlink_to(outside / 'file')
+    (root / 'escape').symlink_to(outside)
+    (root / 'up').symlink_to('../outside')
+    (root / str(outside)[1:]).mkdir(parents=True)
+    (root / 'outside').mkdir()
+    before = snapshot(root, outside)
+    output = run({'db': 'echo changed >/mine/file; echo changed >/file; rm -r /data /bin/ls; touch /mine/new /up/disk/new\n'
+                        'cat /mine/file /file'},
+                 'db.copy = {here}/outside /mine {here}/outside/file /file\ndb.disk = /up/disk\ndb.share = v /up/share\n'
+                 'db.directory = /up/work', 'at 1s restart db\nat +1s')
+    expect('what the program sees', printed(output).count('changed'), 4)
+    expect('the files outside', snapshot(root, outside), before)
+    for link in 'etc/hosts', 'etc/hostname':
+        (root / link).unlink()
+
+
+def replay():
+    """Neither the real time, nor the place of the image, nor the user changes a run."""
+    write({'db': 'touch /new /share/new; mkdir /folder; stat -c "%n %d %i %Y %b %h" /new /share/new /folder /bin /bin/sh /data\n'
+                 'ls -i /'}, 'db.share = v /share\ndb.disk = /data')
+
+    def fingerprint(program=PROGRAM, **options):
+        return re.search(r'fingerprint (\w+)', execute(program, 'sim', 'run', *FILES, **options))[1]
+
+    sim('twice', *FILES)
+    first = fingerprint()
+    Path.cwd().chmod(0o755)
+    execute('cp', '-a', 'image/', 'db.sh', 'test.scn', 'test.programs', PROGRAM, Path('moved').mkdir() or 'moved')
+    expect('in another folder', fingerprint(cwd='moved'), first)
+    if os.geteuid() == 0:
+        execute('chown', '-hR', f'{NOBODY}:{NOBODY}', 'moved')
+        expect('as another user', fingerprint('./' + Path(PROGRAM).name, cwd='moved', user=NOBODY, group=NOBODY,
+                                              extra_groups=[]), first)
+
+
+def killed():
+    write({'db': 'while :; do touch /file; sleep 0.01; done'}, 'db.disk = /data\ndb.share = v /share', 'run 1h')
+    mounts = Path('/proc/self/mountinfo').read_text()
+
+    def descendants(pid):
+        children = ' '.join(path.read_text() for path in Path(f'/proc/{pid}/task').glob('*/children')).split()
+        return [it for child in children for it in (child, *descendants(child))]
+
+    def has_started():
+        try:
+            return found if len(found := descendants(search.pid)) >= 3 else None
+        except OSError:
+            return None
+
+    with subprocess.Popen([PROGRAM, 'sim', 'fuzz', *FILES, '--jobs', '1'], stdout=subprocess.DEVNULL) as search:
+        try:
+            processes = wait_until('a world runs', has_started, 20)
+        finally:
+            search.send_signal(signal.SIGKILL)
+    wait_until('its processes have ended', lambda: not any(Path(f'/proc/{pid}/ns/mnt').exists() for pid in processes), 20)
+    expect('the mounts', Path('/proc/self/mountinfo').read_text(), mounts)
+
+
+def static_program():
+    """A root needs neither a shell nor a C library nor any folder."""
+    Path('bare').mkdir()
+    Path('main.c').write_text('#include <stdio.h>\n#include <unistd.h>\nint main(void) { puts("alone"); return pause(); }\n')
+    execute('cc', '-static', '-o', 'bare/server', 'main.c')
+    Path('test.programs').write_text('node = /server\nnode.root = bare\nnode.disk = /var/lib/data\n')
+    Path('test.scn').write_text('cluster programs nodes=2\nwithin 1s expect printed all "alone"\n')
+    sim('twice', *FILES)
+
+
+def mistakes():
+    for entries, cause in (('db.disk = data', 'expected a short absolute path'), ('db.disk = /a/../b', 'without \\.\\.'),
+                           ('db.disk = /tmp/', 'the simulator provides this path'), ('db.share = /a', 'expected pairs'),
+                           ('db.share = ../a /a', "a volume's name"), ('db.copy = missing /a', 'missing: No such file'),
+                           ('db.copy = /dev/null /a', 'only a file or a folder'), ('db.user = db db', 'expected a number'),
+                           ('db.user = 5', 'of its group'), ('db.address = 1.2.3', 'expected an IPv4 address'),
+                           ('db.names = a,b', 'between blanks'), ('db.environment = A', 'KEY=VALUE'),
+                           ('db.once = maybe', 'yes or no'), ('db.after = nobody', 'a host that the scenario lacks'),
+                           ('db.ready = missing', 'missing: No such file'), ('db.tests = /missing', 'the root has no such'),
+                           ('other.root = missing', 'make images'), ('other.root = {here}/image', 'no process or group')):
+        expect_text(entries, run({'db': ':'}, entries, code=2), cause)
+    expect_text('two addresses', run({'a': ':', 'b': ':'}, 'a.address = 10.9.0.2\nb.address = 10.9.0.2', code=2),
+                'a and b both have the address')
+    expect_text('a usual address that is taken', run({'a': ':', 'b': 'getent hosts b'}, 'a.address = 10.0.0.2'), '10.0.1.2 +b')
+    expect_text('no root', run({'db': ':'}, 'web = true\nweb.disk = /a', cluster='names=db,web', code=2), 'needs the entry web.root')
+    for cluster, cause in (('names=db nodes=1', 'names= replaces nodes='), ('names=db others=db', 'given twice'),
+                           ('names=db,leader', 'has a meaning already'), ('names=db others=c1', 'has a meaning already'),
+                           ('names=db,Web', 'lower-case')):
+        expect_text(cluster, run({'db': ':'}, cluster=cluster, code=2), cause)
+    Path('test.programs').write_text('node = python3\nnode.root = {here}/image\n')
+    Path('test.scn').write_text('cluster programs nodes=1\nrun 1s\n')
+    expect_text('a command of this machine', sim('run', *FILES, code=2), 'cannot be started in its root: python3: No such file')
+
+
+main([settings, users, disks, unsafe_syncs, shares, order, many_hosts, templates, isolation, replay, killed, static_program,
+      mistakes])
