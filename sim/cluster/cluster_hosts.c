@@ -117,7 +117,7 @@ bool hosts_check(struct guest_run *run, const char *name, const struct program_h
         return false;
     }
     for (uint32_t other = 0; other < sim_count(run->sim); other++) {
-        if (all->at[other] != host && programs_address(all, other) == host->address) {
+        if (programs_address(all, other) == host->address) {
             text_format(why, "%s and %s both have the address ", sim_name(run->sim, other), name);
             host_put_address(host->address, why);
             text_str(why, "; give each of them its own entry `address`");

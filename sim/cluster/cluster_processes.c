@@ -34,14 +34,23 @@ struct cluster_list {
     char names[LIST_BYTES], plain[32], formatted[32];
 };
 
+/* The name of the command of a group. */
+static const char *command_of(const struct cluster_run *cluster, uint32_t group)
+{
+    return group == 0 ? "node" : cluster->groups.at[group].name;
+}
+
 /* Ids count within a group. Those of clients continue after the nodes. A twin has the `process` of
  * its original, and may have another `host`. */
 static void identity_init(struct identity *identity, const struct guest_run *run, const char *name,
                           uint32_t process, uint32_t host)
 {
     const struct cluster_run *cluster = cluster_run(run);
-    struct program_host entries;
     uint32_t group = groups_find(&cluster->groups, process);
+    const struct parts_owner owner = {guest_programs(run), name,
+                                      group == SIM_NONE ? "client" : command_of(cluster, group),
+                                      false};
+    struct program_host entries;
     struct text text;
 
     identity->process = process;
@@ -52,7 +61,7 @@ static void identity_init(struct identity *identity, const struct guest_run *run
     text_init(&text, identity->id, sizeof(identity->id));
     text_u64(&text, process - cluster->groups.at[identity->group].first + cluster->first);
     text_init(&text, identity->address, sizeof(identity->address));
-    host_init(&entries, &(struct parts_owner){guest_programs(run), name, "", false}, host);
+    host_init(&entries, &owner, host);
     host_put_address(entries.address, &text);
     identity->table[AT_NAME] =
         (struct program_placeholder){"{name}", span_text(identity->name), NULL};
@@ -362,12 +371,6 @@ static enum err add(struct guest_run *run, const struct parts_owner *owner,
     }
     sim_add_program(run->sim, owner->process, program, (struct span){0});
     return ERR_OK;
-}
-
-/* The name of the command of a group. */
-static const char *command_of(const struct cluster_run *cluster, uint32_t group)
-{
-    return group == 0 ? "node" : cluster->groups.at[group].name;
 }
 
 static const struct identity *server_identity(const struct guest_run *run, uint32_t process,

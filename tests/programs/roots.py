@@ -3,11 +3,11 @@
 
 usage: roots.py PROGRAM [CHECK...]
 """
-import hashlib
 import os
 import re
 import shutil
 import signal
+import stat
 import subprocess
 from pathlib import Path
 
@@ -26,7 +26,8 @@ def make_root():
         return root
     for name in TOOLS.split():
         path = shutil.which(name, path='/usr/bin:/usr/sbin:/bin')
-        for source, target in [(path, f'bin/{name}')] + [(it, it[1:]) for it in re.findall(r'(/\S+) \(', execute('ldd', path))]:
+        libraries = re.findall(r'(/\S+) \(', execute('ldd', path))
+        for source, target in [(path, f'bin/{name}')] + [(it, it[1:]) for it in libraries]:
             (root / target).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(source, root / target)
     for folder in 'data/inner', 'var/lib', 'run/prepared', 'etc':
@@ -64,13 +65,14 @@ def snapshot(*folders):
         for parent, names, files in os.walk(folder):
             for path in (Path(parent, name) for name in names + files):
                 status = path.lstat()
-                content = hashlib.sha256(path.read_bytes()).digest() if path.is_file() and not path.is_symlink() else b''
+                content = path.read_bytes() if stat.S_ISREG(status.st_mode) else b''
                 found[str(path)] = (status.st_mode, status.st_uid, status.st_mtime_ns, content)
     return found
 
 
 def settings():
-    script = 'echo "$PWD" "$(hostname)" "$(cat /etc/hostname)"; env; ls /run; ls /usr/bin/python3; getent hosts store.example'
+    script = ('echo "$PWD" "$(hostname)" "$(cat /etc/hostname)"; env; ls /run; ls /usr/bin/python3\n'
+              'getent hosts store.example')
     output = run({'web': script, 'db-1': 'exec 3<>/dev/tcp/172.20.0.9/1 || echo logged >/proc/1/fd/1'},
                  'web.directory = /new/place\nweb.names = www alias\nweb.address = 172.20.0.9\n'
                  'web.environment = a.b=1 "TEXT={brace}name} of {name}" PEERS={peers:{address}}\n'
@@ -79,22 +81,25 @@ def settings():
     for wanted in '/new/place www www', 'a.b=1', 'TEXT={name} of web', 'PEERS=172.20.0.9,172.20.0.7', 'prepared':
         check(wanted in lines, f'{wanted} is missing in:\n{output}')
     expect_text('the names of another host', output, r'172\.20\.0\.7 +db store.example db-1')
-    expect_text('its address, and the log of the first process', output, '(?s)connect: Connection refused.*prints: logged')
+    expect_text('its address, and the log of the first process', output,
+                '(?s)connect: Connection refused.*prints: logged')
     expect_text('a file of this machine', output, 'python3.: No such file')
     check(not re.search('(?m)^(HOME|LANG)=', '\n'.join(lines)), f'variables are inherited:\n{output}')
 
 
 def users():
-    output = run({'db': 'echo $(id -u) $(id -G); touch /etc/x', 'web': 'chown db /data; chroot --userspec=999:998 / id -un'},
-                 'db.user = 999 998 50\nweb.disk = /data', words=('--strict',))
+    scripts = {'db': 'echo $(id -u) $(id -G); touch /etc/x',
+               'web': 'chown db /data; chroot --userspec=999:998 / id -un'}
+    output = run(scripts, 'db.user = 999 998 50\nweb.disk = /data', words=('--strict',))
     expect_text('the ids', output, '(?s)prints: 999 998 50\n.*/etc/x.: Permission denied')
     expect_text('a change of the user', output, 'web +prints: db\n')
 
 
 def disks():
     """Only the simulated disk loses data. The link in the image leads there too."""
-    script = ('echo has $(cat /data/link /var/lib/db/synced /data/unsynced /layer /data/config 2>&-); [ -e /layer ] || {\n'
-              'echo kept >/var/lib/db/synced; sync /data/synced /data; echo lost >/data/unsynced; echo layer >/layer; }')
+    script = (
+        'echo has $(cat /data/link /var/lib/db/synced /data/unsynced /layer /data/config 2>&-); [ -e /layer ] || {\n'
+        'echo kept >/var/lib/db/synced; sync /data/synced /data; echo lost >/data/unsynced; echo layer >/layer; }')
     Path('config').write_text('mine\n')
     output = run({'db': script}, 'db.disk = /var/lib/db/\ndb.copy = {here}/config /data/config',
                  'at 100ms crash db power for 100ms\nat 1s crash db\nat +1ms wipe db\nat +1ms start db\nat +1s')
@@ -110,7 +115,8 @@ def disks():
 def unsafe_syncs():
     script = {'db': 'echo x >/data/inner/log; sync /data/inner/log'}
     output = run(script, words=('--strict',), code=2)
-    expect_text('the advice', output, 'db syncs files outside its simulated disk.* add /data/inner to the entry db.disk')
+    expect_text('the advice', output,
+                'db syncs files outside its simulated disk.* add /data/inner to the entry db.disk')
     run(script, 'accept-unsupported = fsync-outside-disk', words=('--strict',))
     output = run({'db': 'echo x >/data/log; sync /data/log'}, 'db.share = files /data', words=('--strict',), code=2)
     expect_text('a shared volume', output, 'on the shared volume files.*fsync-on-shared-volume')
@@ -118,13 +124,16 @@ def unsafe_syncs():
 
 def shares():
     """A lock on a shared file excludes the other host, until its holder is killed."""
-    scripts = {'one': 'echo written >/here/file; flock /here/lock sleep 99', 'two': 'sleep 1; flock /there/lock cat /there/file'}
+    scripts = {
+        'one': 'echo written >/here/file; flock /here/lock sleep 99',
+        'two': 'sleep 1; flock /there/lock cat /there/file'
+    }
     output = run(scripts, 'one.share = common /here\ntwo.share = common /there', 'at 3s crash one power\nat +1s')
     expect_text('the time of the read', output, r' 3\.00\d+ +two +prints: written')
     sim('twice', *FILES)
-    output = run({'one': 'ls /here; ls /layer; touch /here/old /layer'}, 'one.share = common /here', 'fuzz seeds=1..2\nrun 1s',
-                 words=('--jobs', '1', '--seed', '2'))
-    check('old' not in printed(output) and 'No such file' in output, f'a world sees the files of another:\n{output}')
+    write({'one': 'ls /here/old /layer 2>&- | cat; touch /here/old /layer'}, 'one.share = common /here',
+          'fuzz seeds=1..3\nnever expect printed one "/"\nwithin 1s expect printed one "done"')
+    sim('run', *FILES, '--jobs', '1')  # no world sees the files of the one before
 
 
 def order():
@@ -133,15 +142,16 @@ def order():
           'setup.after = db\nsetup.once = Yes\nweb.after = setup', cluster='names=db,web others=setup watchdog=on',
           lines='within 9s expect formed\nat +1s restart all\nat +1s\nwithin 9s expect recovered')
     output = sim('run', *FILES, '--trace', 'messages')
-    times = [float(re.search(rf'([\d.]+) +{event}', output)[1])
-             for event in ('db +prints: done', 'db +passes its health check', 'setup +halts: exit code 0', 'web +prints: done')]
+    events = 'db +prints: done', 'db +passes its health check', 'setup +halts: exit code 0', 'web +prints: done'
+    times = [float(re.search(rf'([\d.]+) +{event}', output)[1]) for event in events]
     check(times[0] <= times[1] and times[1] + 1 <= times[2] <= times[3] < times[2] + 0.1, output)
     expect('the runs of the job', output.count('halts'), 1)
-    output = sim('fuzz', *FILES[1:], write({'db': ':'}, 'job = sh -c :\njob.root = {here}/image\njob.once = yes\njob.after = db',
-                                           'run 2s', 'names=db others=job')[0], '--seeds', '1..3', '--profile', 'crash',
-                 code=(0, 3))
+    write({'db': ':'}, 'job = sh -c :\njob.root = {here}/image\njob.once = yes\njob.after = db', 'run 2s',
+          'names=db others=job')
+    output = sim('fuzz', *FILES, '--seeds', '1..3', '--profile', 'crash')
     expect_text('random worlds', output, '3 worlds, 0 findings')
-    expect_text('a job that fails', run({'db': ':'}, 'job = sh -c "exit 3"\njob.once = yes', cluster='names=db others=job', code=1),
+    expect_text('a job that fails',
+                run({'db': ':'}, 'job = sh -c "exit 3"\njob.once = yes', cluster='names=db others=job', code=1),
                 'job has ended with exit code 3')
     for entries, cause in (('db.ready = sh -c "exit 1"\nweb.after = db', 'the health check of db has not succeeded'),
                            ('db.after = web\nweb.after = db', 'db has not started, because it waits for web')):
@@ -182,10 +192,10 @@ def isolation():
     (root / str(outside)[1:]).mkdir(parents=True)
     (root / 'outside').mkdir()
     before = snapshot(root, outside)
-    output = run({'db': 'echo changed >/mine/file; echo changed >/file; rm -r /data /bin/ls; touch /mine/new /up/disk/new\n'
-                        'cat /mine/file /file'},
-                 'db.copy = {here}/outside /mine {here}/outside/file /file\ndb.disk = /up/disk\ndb.share = v /up/share\n'
-                 'db.directory = /up/work', 'at 1s restart db\nat +1s')
+    script = ('echo changed >/mine/file; echo changed >/file; rm -r /data /bin/ls; touch /mine/new /up/disk/new\n'
+              'cat /mine/file /file')
+    output = run({'db': script}, 'db.copy = {here}/outside /mine {here}/outside/file /file\ndb.disk = /up/disk\n'
+                 'db.share = v /up/share\ndb.directory = /up/work', 'at 1s restart db\nat +1s')
     expect('what the program sees', printed(output).count('changed'), 4)
     expect('the files outside', snapshot(root, outside), before)
     for link in 'etc/hosts', 'etc/hostname':
@@ -194,8 +204,9 @@ def isolation():
 
 def replay():
     """Neither the real time, nor the place of the image, nor the user changes a run."""
-    write({'db': 'touch /new /share/new; mkdir /folder; stat -c "%n %d %i %Y %b %h" /new /share/new /folder /bin /bin/sh /data\n'
-                 'ls -i /'}, 'db.share = v /share\ndb.disk = /data')
+    script = ('touch /new /share/new; mkdir /folder; ls -i /\n'
+              'stat -c "%n %d %i %Y %b %h" /new /share/new /folder /bin /bin/sh /data')
+    write({'db': script}, 'db.share = v /share\ndb.disk = /data')
 
     def fingerprint(program=PROGRAM, **options):
         return re.search(r'fingerprint (\w+)', execute(program, 'sim', 'run', *FILES, **options))[1]
@@ -203,7 +214,8 @@ def replay():
     sim('twice', *FILES)
     first = fingerprint()
     Path.cwd().chmod(0o755)
-    execute('cp', '-a', 'image/', 'db.sh', 'test.scn', 'test.programs', PROGRAM, Path('moved').mkdir() or 'moved')
+    Path('moved').mkdir()
+    execute('cp', '-a', 'image/', 'db.sh', 'test.scn', 'test.programs', PROGRAM, 'moved')
     expect('in another folder', fingerprint(cwd='moved'), first)
     if os.geteuid() == 0:
         execute('chown', '-hR', f'{NOBODY}:{NOBODY}', 'moved')
@@ -230,14 +242,16 @@ def killed():
             processes = wait_until('a world runs', has_started, 20)
         finally:
             search.send_signal(signal.SIGKILL)
-    wait_until('its processes have ended', lambda: not any(Path(f'/proc/{pid}/ns/mnt').exists() for pid in processes), 20)
+    wait_until('its processes have ended', lambda: not any(Path(f'/proc/{pid}/ns/mnt').exists() for pid in processes),
+               20)
     expect('the mounts', Path('/proc/self/mountinfo').read_text(), mounts)
 
 
 def static_program():
     """A root needs neither a shell nor a C library nor any folder."""
     Path('bare').mkdir()
-    Path('main.c').write_text('#include <stdio.h>\n#include <unistd.h>\nint main(void) { puts("alone"); return pause(); }\n')
+    Path('main.c').write_text(
+        '#include <stdio.h>\n#include <unistd.h>\nint main(void) { puts("alone"); return pause(); }\n')
     execute('cc', '-static', '-o', 'bare/server', 'main.c')
     Path('test.programs').write_text('node = /server\nnode.root = bare\nnode.disk = /var/lib/data\n')
     Path('test.scn').write_text('cluster programs nodes=2\nwithin 1s expect printed all "alone"\n')
@@ -245,28 +259,39 @@ def static_program():
 
 
 def mistakes():
-    for entries, cause in (('db.disk = data', 'expected a short absolute path'), ('db.disk = /a/../b', 'without \\.\\.'),
+    for entries, cause in (('db.disk = data', 'expected a short absolute path'), ('db.disk = /a/../b',
+                                                                                  'without \\.\\.'),
                            ('db.disk = /tmp/', 'the simulator provides this path'), ('db.share = /a', 'expected pairs'),
                            ('db.share = ../a /a', "a volume's name"), ('db.copy = missing /a', 'missing: No such file'),
-                           ('db.copy = /dev/null /a', 'only a file or a folder'), ('db.user = db db', 'expected a number'),
+                           ('db.copy = /dev/null /a', 'only a file or a folder'), ('db.user = db db',
+                                                                                   'expected a number'),
                            ('db.user = 5', 'of its group'), ('db.address = 1.2.3', 'expected an IPv4 address'),
                            ('db.names = a,b', 'between blanks'), ('db.environment = A', 'KEY=VALUE'),
                            ('db.once = maybe', 'yes or no'), ('db.after = nobody', 'a host that the scenario lacks'),
-                           ('db.ready = missing', 'missing: No such file'), ('db.tests = /missing', 'the root has no such'),
-                           ('other.root = missing', 'make images'), ('other.root = {here}/image', 'no process or group')):
+                           ('db.ready = missing', 'missing: No such file'), ('db.tests = /missing',
+                                                                             'the root has no such'),
+                           ('other.root = missing', 'make images'), ('other.root = {here}/image',
+                                                                     'no process or group')):
         expect_text(entries, run({'db': ':'}, entries, code=2), cause)
     expect_text('two addresses', run({'a': ':', 'b': ':'}, 'a.address = 10.9.0.2\nb.address = 10.9.0.2', code=2),
                 'a and b both have the address')
-    expect_text('a usual address that is taken', run({'a': ':', 'b': 'getent hosts b'}, 'a.address = 10.0.0.2'), '10.0.1.2 +b')
-    expect_text('no root', run({'db': ':'}, 'web = true\nweb.disk = /a', cluster='names=db,web', code=2), 'needs the entry web.root')
+    expect_text('a usual address that is taken', run({
+        'a': ':',
+        'b': 'getent hosts b'
+    }, 'a.address = 10.0.0.2'), '10.0.1.2 +b')
+    expect_text('no root', run({'db': ':'}, 'web = true\nweb.disk = /a', cluster='names=db,web', code=2),
+                'needs the entry web.root')
     for cluster, cause in (('names=db nodes=1', 'names= replaces nodes='), ('names=db others=db', 'given twice'),
-                           ('names=db,leader', 'has a meaning already'), ('names=db others=c1', 'has a meaning already'),
-                           ('names=db,Web', 'lower-case')):
+                           ('names=db,leader', 'has a meaning already'),
+                           ('names=db others=c1', 'has a meaning already'), ('names=db,Web', 'lower-case')):
         expect_text(cluster, run({'db': ':'}, cluster=cluster, code=2), cause)
     Path('test.programs').write_text('node = python3\nnode.root = {here}/image\n')
     Path('test.scn').write_text('cluster programs nodes=1\nrun 1s\n')
-    expect_text('a command of this machine', sim('run', *FILES, code=2), 'cannot be started in its root: python3: No such file')
+    expect_text('a command of this machine', sim('run', *FILES, code=2),
+                'cannot be started in its root: python3: No such file')
 
 
-main([settings, users, disks, unsafe_syncs, shares, order, many_hosts, templates, isolation, replay, killed, static_program,
-      mistakes])
+main([
+    settings, users, disks, unsafe_syncs, shares, order, many_hosts, templates, isolation, replay, killed,
+    static_program, mistakes
+])

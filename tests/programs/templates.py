@@ -41,7 +41,8 @@ def run(commands, lines, *words, code=0, **others):
 def executions(output):
     """The start, the end, the host and the name of each execution in a timeline."""
     found = {}
-    for time, host, name, number in re.findall(r'(?m)^ *([\d.]+) +(\w+) +(\S+) #(\d+) (?:starts|ends|is killed)', output):
+    for time, host, name, number in re.findall(r'(?m)^ *([\d.]+) +(\w+) +(\S+) #(\d+) (?:starts|ends|is killed)',
+                                               output):
         found.setdefault(number, [float(time), 1e9, host, name])[1] = float(time)
     return list(found.values())
 
@@ -56,13 +57,17 @@ def overlaps(all_executions):
 
 
 def schedule():
-    commands = {f'{prefix}_x': 'sleep 0.4' for prefix in ('first', 'parallel_driver', 'serial_driver', 'anytime', 'finally')}
+    commands = {
+        f'{prefix}_x': 'sleep 0.4'
+        for prefix in ('first', 'parallel_driver', 'serial_driver', 'anytime', 'finally')
+    }
     commands.update(first_y='sleep 0.4', helper_z='exit 1')
     output = run(commands, f'tests width=3 every=200ms\nwhen formed\nat +12s\n{END}', '--strict',
                  entry=f'sleep 2\n{READY}\n{IDLE}')
     seen = executions(output)
     check(seen[0][0] >= 2, f'a command has started before the report of the set-up: {seen[0]}')
-    expect('the first and last commands', [kind(it) for it in seen if kind(it) in ('first', 'finally')], ['first', 'finally'])
+    expect('the first and last commands', [kind(it) for it in seen if kind(it) in ('first', 'finally')],
+           ['first', 'finally'])
     expect('their places', (kind(seen[0]), kind(seen[-1])), ('first', 'finally'))
     expect('the kinds that ran together', overlaps(seen),
            {frozenset(pair.split()) for pair in ('parallel', 'anytime', 'parallel anytime', 'serial anytime')})
@@ -97,9 +102,12 @@ def last_commands():
 
 def failures():
     lines = 'when formed\nat +2s'
-    for body, cause in (('echo "error: 3 is not 4" >&2; echo bye; exit 7', 'exit code 7, after the line: error: 3 is not 4'),
-                        ('kill -SEGV $$', 'SIGSEGV'), ('no-such-program', 'exit code 127.*no-such-program: not found')):
-        output = run({'parallel_driver_x': body}, lines, code=1, entry=f'{READY}\necho "error: of the entrypoint"\n{IDLE}')
+    for body, cause in (('echo "error: 3 is not 4" >&2; echo bye; exit 7',
+                         'exit code 7, after the line: error: 3 is not 4'),
+                        ('kill -SEGV $$', 'SIGSEGV'),
+                        ('no-such-program', 'exit code 127.*no-such-program: not found')):
+        output = run({'parallel_driver_x': body}, lines, code=1,
+                     entry=f'{READY}\necho "error: of the entrypoint"\n{IDLE}')
         expect_text(body, output, f'test-command: parallel_driver_x has failed on c1 with .*{cause}')
     output = run({'parallel_driver_x': '(sleep 1; echo "error: of a child") & sleep 0.1'}, lines, '--strict')
     check(all(it[1] - it[0] < 0.2 for it in executions(output)[:-1]), f'a command has waited for its child:\n{output}')
@@ -134,7 +142,8 @@ def set_up():
         expect_text('a run', output, cause)
         expect_text('its check', output, 'test-setup: the set-up is not complete after 120s')
     write({'parallel_driver_x': ':'}, entry=IDLE)
-    expect_text('a search', sim('fuzz', *FILES, '--seeds', '1..1', code=1), 'no program has reported `antithesis_setup`')
+    expect_text('a search', sim('fuzz', *FILES, '--seeds', '1..1', code=1),
+                'no program has reported `antithesis_setup`')
     run({'parallel_driver_x': ':'}, 'warmup 10m until formed\nat +1s', '--strict', entry=f'sleep 300\n{READY}\n{IDLE}')
 
 
@@ -149,15 +158,16 @@ def hosts():
                  programs=programs, cluster='nodes=2')
     expect('the hosts of the commands', {tuple(it[2:]) for it in executions(output)},
            {('c1', 'parallel_driver_x'), ('c2', 'parallel_driver_x'), ('n2', 'anytime_here')})
-    output = sim('fuzz', *write({'one/parallel_driver_x': ':', 'two/parallel_driver_y': ':'}, 'run 1s'), '--seeds', '1..2',
-                 '--profile', 'network')
+    write({'one/parallel_driver_x': ':', 'two/parallel_driver_y': ':'}, 'run 1s')
+    output = sim('fuzz', *FILES, '--seeds', '1..2', '--profile', 'network')
     expect_text('each template has its turn', output, 'test commands: 2 of 2 have succeeded')
 
 
 def shelter():
     """Random faults do not kill a host with commands, unless the file asks for that."""
     def starts(line):
-        write({'parallel_driver_x': 'sleep 0.3'}, f'{line}\nrun 3s', cluster='nodes=2', programs='n2.tests = {here}/tests\n')
+        write({'parallel_driver_x': 'sleep 0.3'}, f'{line}\nrun 3s', cluster='nodes=2',
+              programs='n2.tests = {here}/tests\n')
         crashed = set()
         for seed in range(1, 5 if LONG else 3):
             output = sim('fuzz', *FILES, '--profile', 'crash', '--timeline', '--seeds', f'{seed}..{seed}')
@@ -191,7 +201,7 @@ def searches():
     known = objects(sim(*search[:-2], '--known', 'known.txt', '--json', code=(0, 3)))
     check(not any('finding' in it for it in known) and 'no reply' in str(known[-1]), known)
     put('tests/main/parallel_driver_ask', f'{ask} || :')
-    output = sim('run', saved, *FILES[1:], '--strict', '--quiet', *(() if LONG else ('--nearby', '3')))
+    output = sim('run', saved, *FILES[1:], '--strict', '--quiet', *(() if LONG else ('--nearby', '1..3')))
     expect_text('the fix', output, r'passed \d+ nearby worlds')
 
 

@@ -23,8 +23,8 @@ struct unmodified_source {
 bool unmodified_take(const struct unmodified_source *source, const char *binding);
 /* Accept an unsupported feature, whose name must stay valid. Prints an error on failure. */
 bool unmodified_accept(const char *place, const char *feature);
-/* Announce an entry `root`. A command that this machine lacks is then no mistake. This may start the
- * simulator again. Prints an error on failure. */
+/* Announce an entry `root`. A command that this machine lacks is then no mistake. This may start
+ * the simulator again. Prints an error on failure. */
 bool unmodified_expect_roots(const char *place);
 bool unmodified_has_roots(void);
 /* The nth file of --programs, or NULL. */
@@ -71,7 +71,8 @@ bool unmodified_gain_mounts(const char *place);
 bool unmodified_actions_fit(const struct scenario *scenario, const struct programs *programs);
 
 /* ---- unmodified_tests.c ---- */
-/* The words of a PART_TESTS for this folder of the host, which are never freed. Prints an error on failure. */
+/* The words of a PART_TESTS for this folder of the host, which are never freed. Prints an error on
+ * failure. */
 const char *const *unmodified_list_tests(const char *place, const char *folder,
                                          const struct program_host *host);
 /* Prints an error if not. */

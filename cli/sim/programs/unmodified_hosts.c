@@ -143,7 +143,8 @@ static bool take_word(const char *place, enum part_kind kind, char **words, uint
     }
 }
 
-/* NULL, or what the entry expects instead of so many words. An empty entry undoes an earlier one. */
+/* NULL, or what the entry expects instead of so many words. An empty entry undoes an earlier
+ * one. */
 static const char *check_count(enum part_kind kind, uint32_t count)
 {
     if (kind == PART_SHARE || kind == PART_COPY) {

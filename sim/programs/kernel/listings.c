@@ -90,7 +90,8 @@ static int64_t listing_read(struct kernel *kernel, int folder, const struct stat
     return 0;
 }
 
-/* An overlay lists the numbers of its layers, which depend on the host, and need not match `stat`. */
+/* An overlay lists the numbers of its layers, which depend on the host, and need not match
+ * `stat`. */
 static uint64_t show_number(const struct kernel *kernel, const struct listed *listed)
 {
     return kernel->root == NULL || tracer_owns_device(kernel->tracer, kernel->listing.device)

@@ -10,6 +10,17 @@
 #include <sys/auxv.h>
 #include <sys/syscall.h>
 
+void fuzz_json_data(const char *text, size_t len);
+void fuzz_flush(void);
+uint64_t fuzz_get_random(void);
+bool notify_coverage(size_t block);
+size_t init_coverage_module(void);
+// NOLINTBEGIN(readability-identifier-naming): the compilers have chosen the names
+void __sanitizer_cov_trace_pc(void);
+void __sanitizer_cov_trace_pc_guard_internal(const uint32_t *guard);
+void __sanitizer_cov_trace_pc_guard_init(void);
+// NOLINTEND(readability-identifier-naming)
+
 static struct tracer_shared *page;
 
 static struct tracer_shared *shared(void)

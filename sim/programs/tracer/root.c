@@ -86,7 +86,8 @@ static bool take_status(const char *path, const struct stat *like)
 }
 
 /* The path of the lower layer stays out of the options, in which commas and colons have a meaning.
- * With xino, each mount would write to the log of Linux. In a user namespace, an overlay cannot use the trusted attributes. */
+ * With xino, each mount would write to the log of Linux. In a user namespace, an overlay cannot use
+ * the trusted attributes. */
 static bool mount_overlay(const struct tracer_root *root, uint32_t nth, const char *lower,
                           char place[STORE_PATH])
 {
