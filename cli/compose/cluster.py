@@ -1,0 +1,91 @@
+"""Gives the hosts their names and roles in a scenario, and chooses the workload."""
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+
+from hosts import Host
+from messages import Refusal, note
+
+NAME_BYTES_MAX = 31
+SERVERS_MAX = 64
+RESERVED = frozenset('''
+    accept-unsupported acquire add address all any apache append backup blank brace break cas chop client clients
+    config crash cut data dead deaf delay do drift drop dup eio end everyone fail-fsync features freeze-clock full
+    get half-open heal here hold holder honest hosts id input isolate join jump leader leave lie-fsync lose
+    misdirect move name narrow node nodes others partition pause peer peers put python read release reorder repair
+    reroute reset rest restart restore resume rollback rot rush self servers shorten signal skew slow stall-threads
+    start starve stop stuck target trickle txn upgrade verify wipe zookeeper zookeeper-leader
+'''.split())
+# The workload of a set-up for Antithesis without test commands.
+ENTRYPOINTS = 'entrypoints'
+
+
+@dataclass
+class Cluster:
+    hosts: list[Host]
+    names: dict[str, str]  # the name of each service in a scenario
+    nodes: list[str]
+    others: list[str]
+    clients: list[str]
+    workload: str  # a kind of service, or ENTRYPOINTS
+    supervised: bool
+
+
+def is_usable(name: str) -> bool:
+    return bool(re.fullmatch('[a-z][a-z0-9_-]*', name) and len(name) <= NAME_BYTES_MAX and name not in RESERVED
+                and not re.fullmatch('[nsc][0-9]+', name))
+
+
+def choose_names(services: list[str]) -> dict[str, str]:
+    names = {service: service for service in services if is_usable(service)}
+    for service in (service for service in services if service not in names):
+        stem = re.sub('[^a-z0-9_-]', '-', service.lower())
+        stem = (stem if stem[0].isalpha() else f'host-{stem}')[:NAME_BYTES_MAX - len('-host00')]
+        candidates = [stem, f'{stem}-host', *(f'{stem}-host{number}' for number in range(2, len(services) + 2))]
+        names[service] = next(name for name in candidates if is_usable(name) and name not in names.values())
+        note(f'scenarios and reports call the service {service} "{names[service]}"; its host names stay the same')
+    return names
+
+
+def choose_nodes(hosts: list[Host], wanted: list[str]) -> list[str]:
+    lasting = [host for host in hosts if not host.once]
+    for name in wanted:
+        if name not in (host.service for host in lasting):
+            raise Refusal(f'--nodes: "{name}" is no service that keeps running; expected some of: '
+                          f'{",".join(host.service for host in lasting)}')
+    if wanted:
+        return list(dict.fromkeys(wanted))
+    replicas: dict[str, list[Host]] = {}
+    for host in [host for host in lasting if not host.excludes_faults] or lasting:
+        replicas.setdefault(host.kind, []).append(host)
+    largest = max(replicas.values(), key=lambda them: (len(them), not them[0].has_commands, len(them[0].mounts.disks)))
+    return [host.service for host in largest]
+
+
+def choose_workload(hosts: list[Host], wanted: str | None) -> str:
+    if wanted not in (None, 'tests', ENTRYPOINTS):
+        return str(wanted)
+    if any(host.has_commands for host in hosts):
+        return 'tests'
+    if wanted or any(host.excludes_faults or host.image.facts['for_antithesis'] for host in hosts):
+        return ENTRYPOINTS
+    return 'kv'
+
+
+def arrange(hosts: list[Host], wanted_nodes: list[str], wanted_workload: str | None) -> Cluster:
+    names = choose_names([host.service for host in hosts])
+    nodes = choose_nodes(hosts, wanted_nodes)
+    workload = choose_workload(hosts, wanted_workload)
+    rest = sorted((host for host in hosts if host.service not in nodes), key=lambda host: host.once)
+    clients = [host.service for host in rest
+               if workload == 'tests' and not host.once and (host.has_commands or host.excludes_faults)]
+    if len(hosts) - len(clients) > SERVERS_MAX:
+        raise Refusal(f'a world can have {SERVERS_MAX} servers; remove some services from a copy of the file')
+    for host in hosts:
+        if host.excludes_faults and host.service not in clients and not host.once:
+            note(f'service {host.service} is a server here, so it gets faults although its label excludes them')
+    return Cluster(hosts, names, nodes=[names[name] for name in nodes],
+                   others=[names[host.service] for host in rest if host.service not in clients],
+                   clients=[names[name] for name in clients], workload=workload,
+                   supervised=any(host.restarts for host in hosts if not host.once))

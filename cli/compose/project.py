@@ -1,0 +1,83 @@
+"""Creates the files of a project, from the starters and from the folder project/."""
+from __future__ import annotations
+
+import datetime
+import re
+import shutil
+from pathlib import Path
+
+import programs_file
+from cluster import ENTRYPOINTS, Cluster
+
+OWN = Path(__file__).with_name('project')
+WORKFLOW = '.github/workflows/terrarium.yml'
+# For each service that differs from the starter: its options, its check and its client.
+VARIANTS = {'g-set': ('', 'eventual', 'set'), 'txn': (' isolation=strict-serializable', 'isolated', 'txn')}
+
+
+def variant(cluster: Cluster) -> tuple[str, str, str]:
+    return VARIANTS.get(cluster.workload, ('', 'linearizable', cluster.workload))
+
+
+def host_options(cluster: Cluster) -> str:
+    return f'names={",".join(cluster.nodes)}' + (f' others={",".join(cluster.others)}' if cluster.others else '')
+
+
+def host_lines(cluster: Cluster, rest: str = ' ...') -> str:
+    clients = ''.join(f'client    {name}\n' for name in cluster.clients)
+    return f'cluster   programs {host_options(cluster)}{rest}\n{clients}'
+
+
+def adapt_scenario(text: str, cluster: Cluster) -> str:
+    options, check, _ = variant(cluster)
+    rest = '' if cluster.workload == ENTRYPOINTS else f' service={cluster.workload}{options}'
+    rest += ' supervisor=1s' if cluster.supervised else ''
+    # Today's certificates are valid tomorrow.
+    rest += f' date={datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(days=1)}'
+    text = re.sub(r'\bn1\b', cluster.nodes[0], text).replace('expect linearizable', f'expect {check}')
+    text = text.replace('set nodes=3, and ', '').replace('nodes=3 ', '')
+    return re.sub(r'^cluster .*\n(client .*\n)?', host_lines(cluster, rest), text, flags=re.MULTILINE)
+
+
+def list_files(name: str, cluster: Cluster, starters: Path) -> dict[str, str]:
+    def starter(path: str) -> str:
+        return (starters / 'servers' / path).read_text(encoding='utf-8')
+
+    def own(path: str) -> str:
+        return (OWN / path).read_text(encoding='utf-8')
+
+    scenarios = {'tests': starters / 'tests', ENTRYPOINTS: OWN}.get(cluster.workload, starters / 'servers')
+    files = {file: adapt_scenario((scenarios / file).read_text(encoding='utf-8'), cluster)
+             for file in ('search.scn', 'smoke.scn')}
+    files['Makefile'] = (starter('Makefile') + own('images.mk')).replace('lease.programs', f'{name}.programs')
+    files['.gitignore'] = '/images\n' + starter('.gitignore')
+    files[WORKFLOW] = starter(WORKFLOW).replace(' make python3', ' make python3 skopeo umoci').replace(
+        'Build or install your servers here.', 'If no registry has your images, get their archives here.')
+    files['README.md'] = own('readme.txt').replace('PROJECT', name)
+    files[f'{name}.programs'] = programs_file.generate(cluster, Path(name).resolve())
+    if cluster.workload not in ('tests', ENTRYPOINTS):
+        readme = starter('README.md')
+        files['README.md'] += own('readme-client.txt') + readme[readme.index('The verdict is only true'):].replace(
+            'The servers are n1, n2 and so on, and the clients', 'The servers are your services, and the clients are')
+        files[f'{name}.programs'] += 'client = {python} {here}/client.py\n'
+        files['client.py'] = starter(f'clients/{variant(cluster)[2]}.py')
+        files['driver.py'] = starter('driver.py')
+        files['store.py'] = own('store.py')
+    return files
+
+
+def create(folder: Path, files: dict[str, str]) -> None:
+    folder.mkdir()
+    try:
+        for name, text in files.items():
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (folder / name).write_text(text, encoding='utf-8')
+    except BaseException:
+        shutil.rmtree(folder)
+        raise
+
+
+def replace(file: Path, text: str) -> None:
+    temporary = file.with_name(file.name + '.new')
+    temporary.write_text(text, encoding='utf-8')
+    temporary.replace(file)
