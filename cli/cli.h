@@ -13,8 +13,8 @@ const char *cli_commit(void);
 /* Read a line from standard input, with terminal echo off. Prints an error on failure. */
 bool cli_read_password(const char *command, char *room, int size);
 
-extern const struct cli_command cli_sim_list, cli_sim_check, cli_sim_new, cli_server, cli_shell,
-    cli_word, cli_log, cli_snapshot, cli_version, cli_bench, cli_recover, cli_log_copy, cli_digest,
-    cli_hand_over;
+extern const struct cli_command cli_sim_list, cli_sim_check, cli_sim_new, cli_sim_images,
+    cli_server, cli_shell, cli_word, cli_log, cli_snapshot, cli_version, cli_bench, cli_recover,
+    cli_log_copy, cli_digest, cli_hand_over;
 
 #endif

@@ -13,12 +13,19 @@
 
 /* main.c - the entry point and command table of `terrarium`. */
 
-static const struct cli_command *const commands[] = {
-    &cli_server,      &cli_shell,       &cli_word,        &cli_hand_over, &cli_digest,
-    &cli_log,         &cli_log_copy,    &cli_snapshot,    &cli_recover,   &cli_sim_run,
-    &cli_sim_list,    &cli_sim_explain, &cli_sim_format,  &cli_sim_twice, &cli_sim_fuzz,
-    &cli_sim_explore, &cli_sim_shrink,  &cli_sim_mutants, &cli_sim_new,   &cli_sim_maelstrom,
-    &cli_sim_check,   &cli_test_server, &cli_bench,       &cli_version,   NULL};
+static const struct cli_command *const commands[] = {&cli_server,        &cli_shell,
+                                                     &cli_word,          &cli_hand_over,
+                                                     &cli_digest,        &cli_log,
+                                                     &cli_log_copy,      &cli_snapshot,
+                                                     &cli_recover,       &cli_sim_run,
+                                                     &cli_sim_list,      &cli_sim_explain,
+                                                     &cli_sim_format,    &cli_sim_twice,
+                                                     &cli_sim_fuzz,      &cli_sim_explore,
+                                                     &cli_sim_shrink,    &cli_sim_mutants,
+                                                     &cli_sim_new,       &cli_sim_images,
+                                                     &cli_sim_maelstrom, &cli_sim_check,
+                                                     &cli_test_server,   &cli_bench,
+                                                     &cli_version,       NULL};
 
 /* One command can write many pages, and warns once. */
 static void warn_of_missing_module(void)

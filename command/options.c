@@ -211,7 +211,8 @@ static int option_take(struct cli_parse *parse, int index, const char *attached,
 
     /* Other commands have options that may be repeated. */
     if ((parse->given & bit) != 0 && option->value != NULL &&
-        strncmp(parse->command->name, "sim ", 4) == 0) {
+        strncmp(parse->command->name, "sim ", 4) == 0 &&
+        strstr(option->help, "(repeatable)") == NULL) {
         cli_option_warn(option->name,
                         "this option is given twice, and only its last value is used");
     }

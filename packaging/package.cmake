@@ -55,7 +55,7 @@ set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS adduser)
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS libgssapi-krb5-2) # loaded at run time, so dpkg-shlibdeps does not see it
-set(CPACK_DEBIAN_PACKAGE_SUGGESTS "logrotate, gnuplot-nox, krb5-user, terrarium-dev")
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS "logrotate, gnuplot-nox, krb5-user, terrarium-dev, python3, skopeo, umoci, uidmap")
 set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "ZooKeeper-compatible coordination service
 A drop-in replacement for the Apache ZooKeeper server. The package includes a
 zkCli.sh-compatible shell, tools for logs and snapshots, a C client library,

@@ -1,4 +1,5 @@
 #include "cli/cli.h"
+#include "cli/sim/sim_compose.h"
 #include "command/files.h"
 
 #include <ctype.h>
@@ -71,7 +72,10 @@ enum new_option {
     NEW_LANG,
     NEW_SDK,
     NEW_CLIENT,
-    NEW_SERVICE
+    NEW_SERVICE,
+    NEW_COMPOSE,
+    NEW_NODES,
+    NEW_IMAGE
 };
 static const struct cli_option new_options[] = {
     [NEW_LANG] = {"lang", 0, "c|python|go|java|rust", "the language of the project (default: c)"},
@@ -83,6 +87,12 @@ static const struct cli_option new_options[] = {
                      "test unmodified servers, which clients use as a kv (key-value store), set,\n"
                      "g-set (a set with stale reads), counter, log, lock or txn (transactions);\n"
                      "or with tests, a folder of scripts that test any system"},
+    [NEW_COMPOSE] = {"compose", 0, "FILE",
+                     "test the services of a Compose file, from their images (repeatable)"},
+    [NEW_NODES] = {"nodes", 0, "A,B",
+                   "the services that receive the requests\n"
+                   "(default: the largest set with the same image)"},
+    [NEW_IMAGE] = COMPOSE_IMAGE_OPTION,
 };
 
 struct replacement {
@@ -112,24 +122,7 @@ static bool join(char path[PATH_MAX], const char *a, const char *b)
 /* A template is installed next to bin/, or is in the source tree. */
 static bool find_template(const char *name, char path[PATH_MAX])
 {
-    static const char *const places[] = {"../share/terrarium/new", "../examples/lease"};
-    char program[PATH_MAX];
-    char place[PATH_MAX];
-    ssize_t len = readlink("/proc/self/exe", program, sizeof(program) - 1);
-
-    program[len < 0 ? 0 : len] = 0;
-    if (strrchr(program, '/') != NULL) {
-        *strrchr(program, '/') = 0;
-    }
-    for (uint32_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-        if (join(place, program, places[i]) && join(path, place, name) && access(path, R_OK) == 0) {
-            return true;
-        }
-    }
-    cli_error("sim new",
-              "cannot find the project templates in ../share/terrarium/new or ../examples/lease, "
-              "relative to this program; reinstall Terrarium");
-    return false;
+    return compose_find_shared("../share/terrarium/new", "../examples/lease", name, path);
 }
 
 static bool text_has_at(struct span text, size_t at, const char *wanted)
@@ -381,6 +374,27 @@ static int make_server_project(const char *name, uint32_t service)
     return CLI_OK;
 }
 
+static int make_compose_project(const struct cli_parse *parse, const char *name)
+{
+    struct project project = {0};
+    char starters[PATH_MAX];
+    const char *const words[] = {"--name", name, "--starters", starters, NULL};
+
+    if ((parse->given & 1u << NEW_COMPOSE) == 0) {
+        cli_error((parse->given & 1u << NEW_NODES) != 0 ? "--nodes" : "--image",
+                  "this option needs --compose");
+        return CLI_USAGE;
+    }
+    if ((parse->given & (1u << NEW_LANG | 1u << NEW_SDK | 1u << NEW_CLIENT)) != 0) {
+        cli_error("--compose", "this option cannot be combined with --lang, --sdk or --client");
+        return CLI_USAGE;
+    }
+    if (!name_take(&project, name) || !find_template(".", starters)) {
+        return CLI_USAGE;
+    }
+    return compose_execute(parse->command, parse->argc, parse->argv, words);
+}
+
 /* Prints an error if `value` is none of `words`. */
 static bool choose(const char *option, const char *value, const char *const *words, uint32_t *index)
 {
@@ -420,14 +434,17 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
                 return cli_unknown("--client", value, clients);
             }
             client = value;
-        } else if (!(option == NEW_SERVICE ? choose("--service", value, services, &service)
-                                           : choose("--lang", value, languages, &language))) {
+        } else if ((option == NEW_SERVICE && !choose("--service", value, services, &service)) ||
+                   (option == NEW_LANG && !choose("--lang", value, languages, &language))) {
             return CLI_USAGE;
         }
     }
     if (name == NULL) {
         cli_error(command->name, "expected a NAME for the project (see --help)");
         return CLI_USAGE;
+    }
+    if ((parse.given & (1u << NEW_COMPOSE | 1u << NEW_NODES | 1u << NEW_IMAGE)) != 0) {
+        return make_compose_project(&parse, name);
     }
     if (parse.given == 1u << NEW_SERVICE) {
         return strcmp(services[service], "tests") == 0 ? make_tests_project(name)
@@ -447,15 +464,17 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
 const struct cli_command cli_sim_new = {
     .name = "sim new",
     .usage = "sim new NAME --service kv|set|g-set|counter|log|lock|txn|tests\n"
+             "       terrarium sim new NAME --compose FILE [--service KIND] [--nodes A,B]\n"
              "       terrarium sim new NAME --client kazoo|curator\n"
              "       terrarium sim new NAME [--lang c|python|go|java|rust] [--sdk]",
     .summary =
         "Creates a starter project for testing your own code, in the new directory NAME.\n"
         "With --service, it tests unmodified servers (docs/simulate/your-servers.md).\n"
+        "With --compose, it tests container images (docs/how-to/test-your-containers.md).\n"
         "With --client, it tests a ZooKeeper application (docs/how-to/test-your-application.md).\n"
-        "Otherwise, it tests a protocol through an SDK. Each has an example with a deliberate "
-        "bug,\n"
-        "and `make test` runs its tests. The project does not need Terrarium's source code.",
+        "Otherwise, it tests a protocol through an SDK. Each, except with --compose, has an\n"
+        "example with a deliberate bug. `make test` runs the tests, and needs none of\n"
+        "Terrarium's source code.",
     .example = "terrarium sim new mydb --service kv && cd mydb && make test",
     CLI_OPTIONS(new_options),
     .page = "docs/how-to/test-your-protocol.md",
