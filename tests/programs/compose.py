@@ -1,0 +1,351 @@
+#!/usr/bin/python3
+"""Tests `sim new --compose` and `sim images`. No check lets skopeo contact a registry or a daemon.
+
+usage: compose.py PROGRAM [CHECK...]
+
+Debian 12 has no Docker Compose 2, so the short checks write its canonical JSON, and a mock prints that.
+"""
+import contextlib
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+from pathlib import Path
+
+from harness import LONG, PROGRAM, execute, main
+from image_builder import Layer, add_health_check, build
+from support.checks import ROOT, cannot_run, check, expect, expect_text, wait_until
+
+NOBODY = 65534
+TESTS = '/opt/antithesis/test/v1'
+SETUP = 'echo \'{"antithesis_setup":{"status":"complete"}}\' >>"$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"'
+AWKWARD = ['a b', "it's", '"x"', '{data} {here} {brace}', '$HOME $(shell false) `false`', '# no comment', 'end\\', '',
+           'two\nlines\nnode = false', 'größe\u00a0\t\r', ';']
+MOCK_COMPOSE = '[ "$1" != version ] || { echo 2.0.0; exit; }\nsed "s/[$]/&&/g" "${1#--file=}"'
+
+
+def mock(name, text):
+    file = Path('bin', name)
+    file.unlink(missing_ok=True)
+    file.write_text(f'#!/bin/sh\n{text}\n')
+    file.chmod(0o755)
+
+
+def in_folder(function):
+    """Runs a check in a folder with its own cache and tools."""
+    def run():
+        home = Path.cwd()
+        home.chmod(0o755)
+        folder = home / function.__name__
+        (folder / 'bin').mkdir(parents=True)
+        os.chdir(folder)
+        os.environ.update(PATH=f'{folder}/bin:/usr/bin:/bin', XDG_CACHE_HOME=f'{folder}/cache', TERRARIUM=PROGRAM)
+        mock('docker', 'exit 1')
+        mock('docker-compose', MOCK_COMPOSE)
+        mock('skopeo', 'case "$*" in *docker://* | *docker-daemon:* | *containers-storage:*)\n'
+                       f'echo "no such image" >&2; exit 1 ;; esac\nexec {SKOPEO} "$@"')
+        try:
+            function()
+        finally:
+            os.chdir(home)
+    run.__name__ = function.__name__
+    return run
+
+
+def write_compose(services, **rest):
+    Path('compose.json').write_text(json.dumps({'name': 'test', 'services': services, **rest}))
+
+
+def new(name, *words, code=0, file='compose.json', **options):
+    output = execute(os.environ['TERRARIUM'], 'sim', 'new', name, '--compose', file, *words, code=code, **options)
+    check('Traceback' not in output and Path(name).exists() == (code == 0), output)
+    return output
+
+
+def make(folder, *words, code=0, **options):
+    return execute('make', '-C', folder, *words, code=code, **options)
+
+
+def entries(project):
+    text = Path(project, f'{project}.programs').read_text().replace('\n    ', ' ')
+    return dict(re.findall(r'^(\S+) :?= (.*)$', text, re.MULTILINE))
+
+
+def cached():
+    return sorted(path for path in Path('cache/terrarium/images').iterdir() if path.is_dir())
+
+
+def mount(source, target, kind='volume'):
+    return {'type': kind, 'source': str(source), 'target': target}
+
+
+def waits(**conditions):
+    return {name: {'condition': f'service_{condition}'} for name, condition in conditions.items()}
+
+
+def tiny(source='oci-archive:db.tar', text='1'):
+    return build(source, [Layer().add('/version', text)], '--config.cmd=serve')
+
+
+@in_folder
+def conversion():
+    Path('outside').write_text('app:x:666:666::/outside:\n')
+    users = Layer().add('/inside/passwd', 'app:x:70:71::/home/app:\n').add('/etc/group', 'extra:x:9:app\nlog:x:4:\n')
+    users.link('/etc/passwd', Path('outside').resolve()).link(Path('outside').resolve(), '../' * 20 + 'inside/passwd')
+    build('docker-archive:db.tar', [users.add('/gone'), Layer().add('/.wh.gone')], '--config.user=app',
+          '--config.entrypoint=/enter', '--config.cmd=serve', '--config.env=A=image', '--config.env=B=image',
+          '--config.volume=/data/', '--config.volume=/conf', '--config.workingdir=/work')
+    add_health_check('db.tar', ['CMD-SHELL', 'ask || exit 1'])
+    build('oci-archive:tool.tar', [Layer().add('/bin/sh').add('/bin/sleep')], '--config.cmd=idle')
+    Path('conf').mkdir()
+    Path('conf/db.conf').touch()
+    network = {'default': {'aliases': ['first.db'], 'ipv4_address': '10.1.0.5'}}
+    write_compose({
+        'N_1': {'image': 'db', 'hostname': 'one', 'networks': network, 'environment': {'A': 'file', 'B': None},
+                'group_add': ['log'], 'restart': 'always', 'depends_on': waits(init='completed_successfully'),
+                'volumes': [mount('own', '/log'), mount('both', '/both'), mount(Path.cwd() / 'conf', '/conf', 'bind'),
+                            mount(Path.cwd() / 'missing', '/more', 'bind')]},
+        'n2': {'image': 'db', 'entrypoint': ['/other'], 'user': '5:log', 'depends_on': waits(N_1='healthy')},
+        'init': {'image': 'tool', 'volumes': [mount('both', '/mnt')]},
+        'client': {'image': 'tool', 'command': ['proxy'], 'depends_on': waits(n2='started'), 'ports': [{}],
+                   'post_start': [{'command': ['greet', 'a b']}]}})
+    sources = ['--image', 'db=docker-archive:db.tar', '--image', 'tool=oci-archive:tool.tar']
+
+    expect_text('progress', new('db', *sources, '--service', 'g-set'), 'db: unpacking')
+    found = entries('db')
+    path = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+    for key, value in {
+            'n_1': '/enter serve', 'n_1.environment': f'{path} HOSTNAME=one HOME=/home/app A=file',
+            'n_1.user': '70 71 9 4', 'n_1.directory': '/work', 'n_1.names': 'one N_1 first.db',
+            'n_1.address': '10.1.0.5', 'n_1.disk': '/data /log /more', 'n_1.share': 'both /both',
+            'n_1.copy': '{here}/../conf /conf', 'n_1.ready': "/bin/sh -c 'ask || exit 1'", 'n_1.after': 'init',
+            'n2-host': '/other', 'n2-host.user': '5 4', 'n2-host.ready': None, 'init': 'idle', 'init.once': 'yes',
+            'client-host.names': 'client', 'client-host.after': 'n_1', 'client-host.form': "greet 'a b'",
+            'client': '{python} {here}/client.py'}.items():
+        expect(key, found.get(key), value)
+    expect('a layer removes a file', Path(found['n_1.root'].replace('{here}', 'db'), 'gone').exists(), False)
+    expect_text('the scenario', Path('db/smoke.scn').read_text(),
+                '(?s)names=n_1,n2-host others=client-host,init service=g-set supervisor=1s.*eventual.*crash n_1 ')
+    expect_text('--nodes', new('other', *sources, '--nodes', 'client'), 'nodes: client-host\n')
+    expect_text('--nodes', new('wrong', *sources, '--nodes', 'init', code=2), 'no service that keeps running')
+
+
+@in_folder
+def refusals():
+    image = ['--image', f'db={tiny()}']
+    with contextlib.closing(socket.socket(socket.AF_UNIX)) as listener:
+        listener.bind('socket')
+    for service, message in [
+            ({'privileged': True, 'cap_add': ['ALL']}, '(?s)service db: the key "cap_add".*"privileged".*remove it'),
+            ({'networks': {'a': None, 'b': None}}, r'several networks \(a, b\)'),
+            ({'volumes': [mount(Path.cwd() / 'socket', '/s', 'bind')]}, 'mounts the socket'),
+            ({'user': 'ghost'}, 'no user "ghost"'),
+            ({'hostname': 'a\nb = \x1b[0m'}, r'\\x1b\[0m" is no host name'),
+            ({'entrypoint': []}, 'has a command'),
+            ({'command': ['x' * 5000]}, 'more than 4000 bytes')]:
+        write_compose({'db': {'image': 'db', **service}})
+        expect_text('a refusal', new('db', *image, code=2), message)
+    write_compose({'db': {'image': 'db'}, 'own': {'build': {'context': '.'}}})
+    output = new('db', code=2)
+    expect('the default sources', re.findall(r'^  (\S+): no such image', output, re.MULTILINE),
+           ['docker-daemon:db:latest', 'containers-storage:db:latest', 'docker://db:latest',
+            'docker-daemon:test-own:latest', 'containers-storage:test-own:latest'])
+    write_compose({'db': {'image': 'db'}})
+    build('oci-archive:arm.tar', [Layer().add('/file')], '--architecture=arm64')
+    expect_text('another machine', new('db', '--image', 'db=oci-archive:arm.tar', code=2), 'is for linux/arm64')
+    expect_text('a wrong name', new('db', '--image', 'bd=oci-archive:db.tar', code=2), 'expected one of: db')
+    expect_text('a wrong source', new('db', '--image', 'db=db.tar', code=2), 'expected NAME=SOURCE')
+    for tool in ('python3', 'sed'):
+        Path('bin', tool).symlink_to(f'/usr/bin/{tool}')
+    few_tools = {**os.environ, 'PATH': f'{Path.cwd()}/bin'}
+    expect_text('a missing tool', new('db', *image, code=2, env=few_tools), 'apt-get install umoci')
+    mock('docker-compose', 'echo 1.29.2')
+    expect_text('an old Compose', new('db', *image, code=2), 'Docker Compose 2 or later')
+
+
+@in_folder
+def interruption():
+    write_compose({'db': {'image': 'db'}})
+    image = f'--image=db={tiny()}'
+    mock('umoci', f'{UMOCI} "$@" && touch {Path.cwd()}/unpacked && sleep 100')
+    with subprocess.Popen([PROGRAM, 'sim', 'new', 'db', '--compose=compose.json', image], start_new_session=True,
+                          stderr=subprocess.DEVNULL) as process:
+        wait_until('umoci', lambda: Path('unpacked').exists() or process.poll() is not None)
+        os.killpg(process.pid, signal.SIGKILL)
+    expect('after a kill', [path.name for path in cached()], ['partial'])
+    mock('umoci', f'{UMOCI} "$@"; exit 1')
+    new('db', image, code=2)
+    expect('after a failure', cached(), [])
+    Path('bin/umoci').unlink()
+    new('db', image)
+    expect('the image', [(root / 'version').read_text() for root in cached()], ['1'])
+
+
+@in_folder
+def colleague():
+    """An ordinary user has the installed files, a clone in another place, and an empty cache."""
+    write_compose({'db': {'image': 'db'}})
+    new('db', '--image', f'db={tiny()}')
+    first = entries('db')['db.root']
+    with open('db/db.programs', 'a') as file:
+        file.write('db.once = yes\n')
+    shutil.copytree('db', 'a clone/db', ignore=lambda *_: ['images'])
+    for name in ('compose.json', 'db.tar'):
+        shutil.copy(name, 'a clone')
+    user = install('a clone')
+
+    make('a clone/db', 'images', **user)
+    expect('the clone', Path(first.replace('{here}', 'a clone/db'), 'version').read_text(), '1')
+    tiny(text='2')
+    make('db', 'images')
+    shutil.rmtree('cache')
+    expect_text('another image', make('db', 'images', code=2), 'run `make update`')
+    expect_text('the update', make('db', 'update'), 'db is now sha256:')
+    expect('the new image', Path(entries('db')['db.root'].replace('{here}', 'db'), 'version').read_text(), '2')
+    expect('an own entry', entries('db')['db.once'], 'yes')
+
+
+def install(home):
+    """Returns the options with which a user without privileges, who owns `home`, runs a command."""
+    shutil.copytree(f'{ROOT}/cli/compose', 'prefix/share/terrarium/compose')
+    Path('prefix/bin').mkdir()
+    program = os.path.abspath(shutil.copy(PROGRAM, 'prefix/bin/terrarium'))
+    folder = os.path.abspath(home)
+    options = {'env': {'PATH': os.environ['PATH'], 'HOME': folder, 'TERRARIUM': program}}
+    if os.geteuid() != 0:
+        return options
+    execute('chown', '-R', f'{NOBODY}:{NOBODY}', home)
+    return {**options, 'user': NOBODY, 'group': NOBODY, 'extra_groups': []}
+
+
+def run_awkward_values():
+    """The values reach the program unchanged, and the template of an image is the workload."""
+    keep = 'printf "%s|" "$VALUE" "$@" >/data/values; touch /tmp/up; exec sleep 9999'
+    build('oci-archive:db.tar', [Layer().busybox()], '--config.volume=/data')
+    build('docker-archive:tests.tar', [Layer().busybox().add(f'{TESTS}/main/parallel_driver_ok', '#!/bin/sh\n')])
+    write_compose({
+        'db': {'image': 'db', 'command': ['sh', '-c', keep, 'sh', *AWKWARD], 'environment': {'VALUE': ''.join(AWKWARD)},
+               'healthcheck': {'test': ['CMD', 'test', '-f', '/tmp/up']}},
+        'client': {'image': 'tests', 'command': ['sh', '-c', f'{SETUP}; exec sleep 9999'],
+                   'depends_on': waits(db='healthy')}})
+    if Path('bin/docker-compose').is_symlink():
+        Path('compose.json').write_text(Path('compose.json').read_text().replace('$', '$$'))
+    new('db', '--image=db=oci-archive:db.tar', '--image=tests=docker-archive:tests.tar')
+    expect_text('the template', make('db', 'smoke'), 'test commands: 1 of 1 have succeeded')
+    [kept] = Path('db/smoke-run').rglob('values')
+    expect('the values', kept.read_bytes().decode(), '|'.join([''.join(AWKWARD), *AWKWARD, '']))
+
+
+@in_folder
+def templates():
+    run_awkward_values()
+
+
+@in_folder
+def entrypoints():
+    build('oci-archive:db.tar', [Layer().busybox().folder('/opt/antithesis')])
+    write_compose({name: {'image': 'db', 'command': ['sleep', '9999']} for name in ('crash', 'n1', 'leader')})
+    expect_text('the workload', new('db', '--image=db=oci-archive:db.tar'), 'entrypoints are the workload')
+    make('db', 'smoke')
+
+
+def use_real_compose():
+    installed = Path(ROOT, 'build/docker-compose/bin/docker-compose')
+    for program in (*filter(None, [COMPOSE]), '/usr/libexec/docker/cli-plugins/docker-compose', installed):
+        if os.path.exists(program) and not execute(program, 'version', '--short').startswith('1.'):
+            break
+    else:
+        if MICROMAMBA is None:
+            cannot_run('Docker Compose 2', 'docker-compose, from Debian 13 on')
+        execute(MICROMAMBA, 'create', '-qy', '-p', installed.parents[1], '-c', 'conda-forge', 'docker-compose',
+                env=ENVIRONMENT)
+    Path('bin/docker-compose').unlink()
+    Path('bin/docker-compose').symlink_to(program)
+
+
+@in_folder
+def real_compose():
+    use_real_compose()
+    run_awkward_values()
+
+
+@in_folder
+def tutorial():
+    """The steps of docs/how-to/test-your-containers.md, with Debian's Redis in place of the published image."""
+    use_real_compose()
+    page = Path(ROOT, 'docs/how-to/test-your-containers.md').read_text()
+    [compose], [client] = (re.findall(f'(?s)```{kind}\n(.*?)```', page) for kind in ('yaml', 'python'))
+    Path('compose.yaml').write_text(compose)
+    layer = Layer().programs('redis-check-rdb').link('/bin/redis-server', 'redis-check-rdb').folder('/data')
+    build('docker-archive:redis.tar', [layer], '--config.workingdir=/data', '--config.volume=/data')
+    new('mydb', '--service', 'set', '--image', 'redis:7=docker-archive:redis.tar', file='compose.yaml')
+    expect_text('the unchanged client', make('mydb', 'smoke', code=2), 'rewrite the function `call`')
+    Path('mydb/client.py').write_text(client)
+
+    output = make('mydb', 'test', 'FAULTS=--profile crash --omit tear', code=2)
+    print(output)
+    expect_text('the lost write', output, '(?s)violates linearizable.*power loss of redis')
+    [saved] = Path('mydb/found').glob('*.programs')
+    expect_text('the digest', saved.read_text(), 'sha256-[0-9a-f]{64}')
+    Path('compose.yaml').write_text(compose.replace('--appendonly yes', '--appendonly yes --appendfsync always'))
+    output = make('mydb', 'update', 'replay')
+    print(output)
+    expect_text('the fix', output, 'would have failed before')
+
+
+ZOOKEEPER_CLIENT = '''
+import driver
+from kazoo.client import KazooClient
+
+def call(host, request, timeout):
+    client = KazooClient(host + ':2181')
+    try:
+        client.start(timeout)
+        if request['type'] == 'add':
+            client.create_async(f'/e{request["element"]}').get(timeout=timeout)
+            return {'type': 'add_ok'}
+        client.create_async('/reader', sequence=True).get(timeout=timeout)
+        names = client.get_children_async('/').get(timeout=timeout)
+        return {'type': 'read_ok', 'value': [int(name[1:]) for name in names if name[0] == 'e']}
+    finally:
+        client.stop()
+        client.close()
+
+driver.run(call)
+'''
+
+
+@in_folder
+def own_image():
+    """packaging/compose.yaml, with the entrypoint, the user and the settings of packaging/Dockerfile."""
+    use_real_compose()
+    layer = Layer().programs(PROGRAM, *'bash sh env id find chown setpriv mkdir grep cat dirname basename readlink sed '
+                                       'test tr awk'.split())
+    layer.link('/usr/bin', '../bin').add('/docker-entrypoint.sh', Path(ROOT, 'packaging/entrypoint.sh').read_bytes())
+    for script in Path(ROOT, 'bin').iterdir():
+        layer.add(f'/bin/{script.name}', script.read_bytes())
+    layer.add('/etc/passwd', 'root:x:0:0::/root:\nzookeeper:x:1000:1000::/:\n').add('/etc/group', 'zookeeper:x:1000:\n')
+    for folder in ('/conf', '/data', '/datalog', '/logs'):
+        layer.folder(folder, owner=1000)
+    variables = re.findall(r'\bZOO\w+=\S+', Path(ROOT, 'packaging/Dockerfile').read_text())
+    build('docker-archive:own.tar', [layer], '--config.entrypoint=/docker-entrypoint.sh', '--config.cmd=zkServer.sh',
+          '--config.cmd=start-foreground', '--config.volume=/logs', *(f'--config.env={it}' for it in variables))
+    new('own', '--service=set', '--image=terrarium=docker-archive:own.tar', file=f'{ROOT}/packaging/compose.yaml')
+    Path('own/client.py').write_text(ZOOKEEPER_CLIENT)
+    smoke = Path('own/smoke.scn')
+    smoke.write_text(smoke.read_text().replace('crash zoo1 kill', 'crash all power').replace('start zoo1', 'start all'))
+
+    expect_text('a power loss', make('own', 'smoke'), 'smoke.scn holds')
+    if LONG:
+        execute(PROGRAM, 'sim', 'fuzz', 'search.scn', '--programs=own.programs', '--profile=crash', '--seeds=1..3',
+                cwd='own')
+
+
+ENVIRONMENT = dict(os.environ)
+SKOPEO, UMOCI, COMPOSE, MICROMAMBA = map(shutil.which, ('skopeo', 'umoci', 'docker-compose', 'micromamba'))
+if not (SKOPEO and UMOCI and shutil.which('busybox')):
+    cannot_run('skopeo, umoci or busybox', 'skopeo umoci busybox-static')
+main([conversion, refusals, interruption, colleague, templates, entrypoints, real_compose, tutorial, own_image])

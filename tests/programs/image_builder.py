@@ -1,0 +1,80 @@
+"""Builds real OCI and `docker save` archives from programs of this machine, with umoci and skopeo."""
+import io
+import json
+import re
+import shutil
+import subprocess
+import tarfile
+import tempfile
+from pathlib import Path
+
+from harness import execute
+
+
+class Layer:
+    def __init__(self):
+        self.members = {}
+
+    def add(self, path, data=b'', kind=tarfile.REGTYPE, mode=0o755, owner=0, link=''):
+        path = Path(str(path).lstrip('/'))
+        if path.parent.name and path.parent not in self.members:
+            self.add(path.parent, kind=tarfile.DIRTYPE)
+        data = data.encode() if isinstance(data, str) else data
+        info = tarfile.TarInfo(str(path))
+        info.type, info.mode, info.size, info.linkname = kind, mode, len(data), link
+        info.uid = info.gid = owner
+        self.members[path] = info, data
+        return self
+
+    def folder(self, path, owner=0):
+        return self.add(path, kind=tarfile.DIRTYPE, owner=owner)
+
+    def link(self, path, target):
+        return self.add(path, kind=tarfile.SYMTYPE, link=str(target))
+
+    def programs(self, *names):
+        """Adds each program as /bin/NAME, with its libraries."""
+        for name in names:
+            file = shutil.which(name, path='/usr/bin:/bin:/usr/sbin')
+            self.add(f'/bin/{Path(name).name}', Path(file).read_bytes())
+            for library in re.findall(r'(/\S+) \(0x', execute('ldd', file, code=(0, 1))):
+                self.add(library, Path(library).read_bytes())
+        return self
+
+    def busybox(self):
+        self.programs('busybox')
+        for name in ('sh', 'sleep', 'cat', 'test', 'touch', 'id', 'hostname', 'mkdir', 'true'):
+            self.link(f'/bin/{name}', 'busybox')
+        return self
+
+
+def add_health_check(archive, test):
+    """The OCI format has no health check, so umoci cannot write one."""
+    with tarfile.open(archive) as old:
+        members = [(info, old.extractfile(info).read() if info.isfile() else b'') for info in old]
+    [manifest] = next(json.loads(data) for info, data in members if info.name == 'manifest.json')
+    with tarfile.open(archive, 'w') as new:
+        for info, data in members:
+            if info.name == manifest['Config']:
+                config = json.loads(data)
+                config['config']['Healthcheck'] = {'Test': test}
+                data = json.dumps(config).encode()
+                info.size = len(data)
+            new.addfile(info, io.BytesIO(data))
+
+
+def build(source, layers, *options):
+    """`source` is oci-archive:FILE or docker-archive:FILE, and the options are those of `umoci config`."""
+    Path(source.partition(':')[2]).unlink(missing_ok=True)
+    with tempfile.TemporaryDirectory() as folder:
+        image = f'{folder}/layout:image'
+        execute('umoci', 'init', '--layout', f'{folder}/layout')
+        execute('umoci', 'new', '--image', image)
+        for layer in layers:
+            with tarfile.open(f'{folder}/layer.tar', 'w') as tar:
+                for info, data in layer.members.values():
+                    tar.addfile(info, io.BytesIO(data))
+            execute('umoci', 'raw', 'add-layer', '--image', image, f'{folder}/layer.tar')
+        execute('umoci', 'config', '--image', image, *options)
+        execute('skopeo', 'copy', f'oci:{image}', source, stdin=subprocess.DEVNULL)
+    return source
