@@ -91,7 +91,10 @@ if [ ! -f "$conf/zoo.cfg" ]; then
     } >"$conf/zoo.cfg"
 fi
 if [ ! -f "$data/myid" ]; then
-    printf '%s\n' "${ZOO_MY_ID:-1}" >"$data/myid"
+    # A power loss must not leave the file empty, because the server would then never start again.
+    printf '%s\n' "${ZOO_MY_ID:-1}" >"$data/myid.new"
+    sync "$data/myid.new"
+    mv "$data/myid.new" "$data/myid"
 elif [ "$(cat "$data/myid")" != "${ZOO_MY_ID:-$(cat "$data/myid")}" ]; then
     echo "entrypoint.sh: ignoring ZOO_MY_ID=$ZOO_MY_ID, because $data/myid already contains $(cat "$data/myid")" >&2
 fi
