@@ -32,18 +32,20 @@ class Cluster:
     supervised: bool
 
 
-def is_usable(name: str) -> bool:
+def is_usable(name: str, is_client: bool) -> bool:
     return bool(re.fullmatch('[a-z][a-z0-9_-]*', name) and len(name) <= NAME_BYTES_MAX and name not in RESERVED
-                and not re.fullmatch('[nsc][0-9]+', name))
+                and not re.fullmatch('[nsc][0-9]+', name) and (name[-1].isdigit() or not is_client))
 
 
-def choose_names(services: list[str]) -> dict[str, str]:
-    names = {service: service for service in services if is_usable(service)}
+def choose_names(services: list[str], clients: list[str]) -> dict[str, str]:
+    names = {service: service for service in services if is_usable(service, service in clients)}
     for service in (service for service in services if service not in names):
         stem = re.sub('[^a-z0-9_-]', '-', service.lower())
         stem = (stem if stem[0].isalpha() else f'host-{stem}')[:NAME_BYTES_MAX - len('-host00')]
-        candidates = [stem, f'{stem}-host', *(f'{stem}-host{number}' for number in range(2, len(services) + 2))]
-        names[service] = next(name for name in candidates if is_usable(name) and name not in names.values())
+        candidates = [stem, f'{stem}1' if service in clients else f'{stem}-host',
+                      *(f'{stem}-host{number}' for number in range(1, len(services) + 1))]
+        names[service] = next(name for name in candidates
+                              if is_usable(name, service in clients) and name not in names.values())
         note(f'scenarios and reports call the service {service} "{names[service]}"; its host names stay the same')
     return names
 
@@ -74,12 +76,12 @@ def choose_workload(hosts: list[Host], wanted: str | None) -> str:
 
 
 def arrange(hosts: list[Host], wanted_nodes: list[str], wanted_workload: str | None) -> Cluster:
-    names = choose_names([host.service for host in hosts])
     nodes = choose_nodes(hosts, wanted_nodes)
     workload = choose_workload(hosts, wanted_workload)
     rest = sorted((host for host in hosts if host.service not in nodes), key=lambda host: host.once)
     clients = [host.service for host in rest
                if workload == 'tests' and not host.once and (host.has_commands or host.excludes_faults)]
+    names = choose_names([host.service for host in hosts], clients)
     if len(hosts) - len(clients) > SERVERS_MAX:
         raise Refusal(f'a world can have {SERVERS_MAX} servers; remove some services from a copy of the file')
     for host in hosts:

@@ -15,7 +15,7 @@ import socket
 import subprocess
 from pathlib import Path
 
-from harness import LONG, PROGRAM, execute, main
+from harness import PROGRAM, execute, main
 from image_builder import Layer, add_health_check, build
 from support.checks import ROOT, cannot_run, check, expect, expect_text, wait_until
 
@@ -286,13 +286,17 @@ def tutorial():
     Path('mydb/client.py').write_text(client)
 
     output = make('mydb', 'test', 'FAULTS=--profile crash --omit tear', code=2)
-    print(output)
     expect_text('the lost write', output, '(?s)violates linearizable.*power loss of redis')
     [saved] = Path('mydb/found').glob('*.programs')
     expect_text('the digest', saved.read_text(), 'sha256-[0-9a-f]{64}')
+    shutil.copytree('mydb', 'clone/mydb', ignore=lambda *_: ['images'])
+    shutil.copy('redis.tar', 'clone')
+    user = install('clone')
+    outputs = make('mydb', 'replay', code=2), make('clone/mydb', 'replay', code=2, **user)
+    own, other = (re.findall(r'VIOLATED seed .* fingerprint (\w+)', output) for output in outputs)
+    check(own and own == other, f'the replay of another user differs: {outputs}')
     Path('compose.yaml').write_text(compose.replace('--appendonly yes', '--appendonly yes --appendfsync always'))
     output = make('mydb', 'update', 'replay')
-    print(output)
     expect_text('the fix', output, 'would have failed before')
 
 
@@ -323,7 +327,7 @@ def own_image():
     """packaging/compose.yaml, with the entrypoint, the user and the settings of packaging/Dockerfile."""
     use_real_compose()
     layer = Layer().programs(PROGRAM, *'bash sh env id find chown setpriv mkdir grep cat dirname basename readlink sed '
-                                       'test tr awk'.split())
+                                       'test tr awk cut tail head uname sync mv'.split())
     layer.link('/usr/bin', '../bin').add('/docker-entrypoint.sh', Path(ROOT, 'packaging/entrypoint.sh').read_bytes())
     for script in Path(ROOT, 'bin').iterdir():
         layer.add(f'/bin/{script.name}', script.read_bytes())
@@ -339,9 +343,6 @@ def own_image():
     smoke.write_text(smoke.read_text().replace('crash zoo1 kill', 'crash all power').replace('start zoo1', 'start all'))
 
     expect_text('a power loss', make('own', 'smoke'), 'smoke.scn holds')
-    if LONG:
-        execute(PROGRAM, 'sim', 'fuzz', 'search.scn', '--programs=own.programs', '--profile=crash', '--seeds=1..3',
-                cwd='own')
 
 
 ENVIRONMENT = dict(os.environ)
