@@ -12,10 +12,10 @@ SERVERS_MAX = 64
 RESERVED = frozenset('''
     accept-unsupported acquire add address all any apache append backup blank brace break cas chop client clients
     config crash cut data dead deaf delay do drift drop dup eio end everyone fail-fsync features freeze-clock full
-    get half-open heal here hold holder honest hosts id input isolate join jump leader leave lie-fsync lose
-    misdirect move name narrow node nodes others partition pause peer peers put python read release reorder repair
-    reroute reset rest restart restore resume rollback rot rush self servers shorten signal skew slow stall-threads
-    start starve stop stuck target trickle txn upgrade verify wipe zookeeper zookeeper-leader
+    get half-open heal here hold holder honest hosts id input isolate join jump late leader leave lie-fsync lookup
+    lose misdirect move name narrow node nodes others partition pause peer peers put python read release reorder
+    repair reroute reset rest restart restore resume rollback rot rush self servers shorten signal skew slow
+    stall-threads start starve stop stuck target trickle txn upgrade verify wipe zookeeper zookeeper-leader
 '''.split())
 # The workload of a set-up for Antithesis without test commands.
 ENTRYPOINTS = 'entrypoints'
