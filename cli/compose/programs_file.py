@@ -13,7 +13,7 @@ from messages import Refusal
 from rootfs import TESTS
 
 BEGIN = '# `make update` rewrites these entries from the Compose file and the images.\n'
-END = '# Your own entries follow this line. Each replaces an earlier one of the same name.\n'
+END = '# Your own entries follow this line. One such as NAME.disk replaces the one above.\n'
 COMMAND_BYTES_MAX = 4000
 LINE_COLUMNS = 120
 

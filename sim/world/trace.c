@@ -147,7 +147,9 @@ static void trace_process_event(struct sim *sim, const struct sim_process *p,
     const struct sim_trace_event *trace = trace_event_of(sim, effect->id);
     struct trace_line line;
 
-    if (sim->options.trace == SIM_TRACE_ROLES && (trace == NULL || !trace->role)) {
+    /* The unnamed events of a program are for its layer, which reports them in words. */
+    if ((trace == NULL && p->program != NULL) ||
+        (sim->options.trace == SIM_TRACE_ROLES && (trace == NULL || !trace->role))) {
         return;
     }
     trace_begin(sim, &line, p->index, "note", SIM_NONE);

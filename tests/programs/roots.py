@@ -118,6 +118,7 @@ def unsafe_syncs():
     expect_text('the advice', output,
                 'db syncs files outside its simulated disk.* add /data/inner to the entry db.disk')
     run(script, 'accept-unsupported = fsync-outside-disk', words=('--strict',))
+    run(script, 'db.disk = /other\ndb.disk = /other /data/inner', words=('--strict',))
     output = run({'db': 'echo x >/data/log; sync /data/log'}, 'db.share = files /data', words=('--strict',), code=2)
     expect_text('a shared volume', output, 'on the shared volume files.*fsync-on-shared-volume')
 
@@ -145,6 +146,7 @@ def order():
     events = 'db +prints: done', 'db +passes its health check', 'setup +halts: exit code 0', 'web +prints: done'
     times = [float(re.search(rf'([\d.]+) +{event}', output)[1]) for event in events]
     check(times[0] <= times[1] and times[1] + 1 <= times[2] <= times[3] < times[2] + 0.1, output)
+    check(' note ' not in output, f'the trace has an internal event:\n{output}')
     expect('the runs of the job', output.count('halts'), 1)
     write({'db': ':'}, 'job = sh -c :\njob.root = {here}/image\njob.once = yes\njob.after = db', 'run 2s',
           'names=db others=job')
@@ -268,8 +270,8 @@ def mistakes():
                            ('db.user = 5', 'of its group'), ('db.address = 1.2.3', 'expected an IPv4 address'),
                            ('db.names = a,b', 'between blanks'), ('db.environment = A', 'KEY=VALUE'),
                            ('db.once = maybe', 'yes or no'), ('db.after = nobody', 'a host that the scenario lacks'),
-                           ('db.ready = missing', 'missing: No such file'), ('db.tests = /missing',
-                                                                             'the root has no such'),
+                           ('db.ready = missing', 'health check.*missing: No such'),
+                           ('db.tests = /missing', 'the root has no such'),
                            ('other.root = missing', 'make images'), ('other.root = {here}/image',
                                                                      'no process or group')):
         expect_text(entries, run({'db': ':'}, entries, code=2), cause)

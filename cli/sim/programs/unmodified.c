@@ -136,7 +136,11 @@ static bool take_part(const struct unmodified_source *source, const char *bindin
         cli_error(source->place, "there may be at most 12 named actions");
         return false;
     }
-    if (at == programs.part_count || overrides(source, part_bindings[at].file)) {
+    /* A generated file ends with the user's changes to the entries of its hosts. */
+    if (at == programs.part_count ||
+        (part.kind >= PART_ROOT && part.kind <= PART_READY &&
+         source->file == part_bindings[at].file) ||
+        overrides(source, part_bindings[at].file)) {
         programs.part_count += at == programs.part_count ? 1 : 0;
         parts[at] = part;
         keep_binding(source, binding, &part_bindings[at]);
