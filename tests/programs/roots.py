@@ -117,6 +117,7 @@ def unsafe_syncs():
     output = run(script, words=('--strict',), code=2)
     expect_text('the advice', output,
                 'db syncs files outside its simulated disk.* add /data/inner to the entry db.disk')
+    run({'db': 'echo 1 >/run/db.lock; sync /run/db.lock'}, words=('--strict',))
     run(script, 'accept-unsupported = fsync-outside-disk', words=('--strict',))
     run(script, 'db.disk = /other\ndb.disk = /other /data/inner', words=('--strict',))
     output = run({'db': 'echo x >/data/log; sync /data/log'}, 'db.share = files /data', words=('--strict',), code=2)
@@ -261,26 +262,32 @@ def static_program():
 
 
 def mistakes():
-    for entries, cause in (('db.disk = data', 'expected a short absolute path'), ('db.disk = /a/../b',
-                                                                                  'without \\.\\.'),
-                           ('db.disk = /tmp/', 'the simulator provides this path'), ('db.share = /a', 'expected pairs'),
-                           ('db.share = ../a /a', "a volume's name"), ('db.copy = missing /a', 'missing: No such file'),
-                           ('db.copy = /dev/null /a', 'only a file or a folder'), ('db.user = db db',
-                                                                                   'expected a number'),
-                           ('db.user = 5', 'of its group'), ('db.address = 1.2.3', 'expected an IPv4 address'),
-                           ('db.names = a,b', 'between blanks'), ('db.environment = A', 'KEY=VALUE'),
-                           ('db.once = maybe', 'yes or no'), ('db.after = nobody', 'a host that the scenario lacks'),
-                           ('db.ready = missing', 'health check.*missing: No such'),
-                           ('db.tests = /missing', 'the root has no such'),
-                           ('other.root = missing', 'make images'), ('other.root = {here}/image',
-                                                                     'no process or group')):
+    causes = {
+        'db.disk = data': 'expected a short absolute path',
+        'db.disk = /a/../b': r'without \.\.',
+        'db.disk = /tmp/': 'the simulator provides this path',
+        'db.share = /a': 'expected pairs',
+        'db.share = ../a /a': "a volume's name",
+        'db.copy = missing /a': 'missing: No such file',
+        'db.copy = /dev/null /a': 'only a file or a folder',
+        'db.user = db db': 'expected a number',
+        'db.user = 5': 'of its group',
+        'db.address = 1.2.3': 'expected an IPv4 address',
+        'db.names = a,b': 'between blanks',
+        'db.environment = A': 'KEY=VALUE',
+        'db.once = maybe': 'yes or no',
+        'db.after = nobody': 'a host that the scenario lacks',
+        'db.ready = missing': 'health check.*missing: No such file',
+        'db.tests = /missing': 'the root has no such',
+        'other.root = missing': 'make images',
+        'other.root = {here}/image': 'no process or group',
+    }
+    for entries, cause in causes.items():
         expect_text(entries, run({'db': ':'}, entries, code=2), cause)
     expect_text('two addresses', run({'a': ':', 'b': ':'}, 'a.address = 10.9.0.2\nb.address = 10.9.0.2', code=2),
                 'a and b both have the address')
-    expect_text('a usual address that is taken', run({
-        'a': ':',
-        'b': 'getent hosts b'
-    }, 'a.address = 10.0.0.2'), '10.0.1.2 +b')
+    expect_text('a usual address that is taken', run({'a': ':', 'b': 'getent hosts b'}, 'a.address = 10.0.0.2'),
+                '10.0.1.2 +b')
     expect_text('no root', run({'db': ':'}, 'web = true\nweb.disk = /a', cluster='names=db,web', code=2),
                 'needs the entry web.root')
     for cluster, cause in (('names=db nodes=1', 'names= replaces nodes='), ('names=db others=db', 'given twice'),

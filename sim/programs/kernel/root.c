@@ -265,7 +265,7 @@ static void put_advice(const struct program_host *host, const char *folder, stru
     text_format(why, " to the entry %s.disk", host->owner);
 }
 
-/* Syncs of a folder alone protect no data. */
+/* Syncs of a folder alone protect no data, and neither do those of the lock files in /run. */
 void root_question_sync(struct thread *thread, int descriptor)
 {
     struct kernel *kernel = thread->kernel;
@@ -280,7 +280,8 @@ void root_question_sync(struct thread *thread, int descriptor)
     if (kernel->root == NULL || !kernel->setup->host->keeps_data || kernel->has_unsafe_sync ||
         !tracee_stat(thread->tracee, descriptor, &status) || !S_ISREG(status.st_mode) ||
         status.st_nlink == 0 || !tracee_path_of(thread->tracee, descriptor, path, sizeof(path)) ||
-        path_begins(path, "/dev/") || path_begins(path, "/tmp/simulated-")) {
+        path_begins(path, "/dev/") || path_begins(path, "/run/") ||
+        path_begins(path, "/var/run/") || path_begins(path, "/tmp/simulated-")) {
         return;
     }
     mount = find_mount(kernel->root, path, &rest);
