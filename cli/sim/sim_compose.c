@@ -38,7 +38,7 @@ bool compose_find_shared(const char *installed, const char *source, const char *
         }
     }
     fprintf(cli_message(),
-            "terrarium: cannot find %s in %s or %s, relative to this program; reinstall "
+            "cannot find %s in %s or %s, relative to this program; reinstall "
             "Terrarium\n",
             name, installed, source);
     return false;

@@ -161,6 +161,8 @@ int main(int argc, char **argv)
     }
     exec_among_threads();
     limits();
+    SHOW(RAW(chroot, "/"));
+    SHOW(RAW(chroot, BAD));
     puts("done");
     return 0;
 }

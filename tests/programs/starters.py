@@ -122,6 +122,7 @@ def scripts():
     os.mkdir('scripts')
     os.chdir('scripts')
     install('tests')
+    shutil.copytree(f'{ROOT}/examples/lease/servers', '../prefix/share/terrarium/new/servers')  # for the Makefile
     output, _ = shell('terrarium sim new bank --service tests && make -C bank smoke')
     expect_text('the set-up', output, 'test commands: 4 of 4 have succeeded')
     bug = 'violates test-command: .*check_total.sh: error: the accounts have N in all'

@@ -308,13 +308,16 @@ void root_question_sync(struct thread *thread, int descriptor)
     guest_warn(kernel->run, "unsimulated-fsync", span_text(room));
 }
 
-/* Start scripts use this to change their user. */
+/* Start scripts change their user with `chroot /`, which also works without an image. */
 HANDLER(chroot)
 {
     char path[PATH_BYTES];
+    const int64_t result = paths_resolve(thread, AT_FDCWD, arg(thread, 0), path);
 
-    if (thread->kernel->root != NULL &&
-        paths_resolve(thread, AT_FDCWD, arg(thread, 0), path) == 0 && path[0] == 0) {
+    if (result != 0) {
+        return result;
+    }
+    if (path[0] == 0) {
         return tracee_get_ids(thread->tracee).user == 0 ? 0 : -EPERM;
     }
     return unsupported(thread, ENOSYS, SIM_REFUSED_CALL "chroot",
