@@ -77,6 +77,8 @@ struct program_hosts {
     bool has_store;                                   /* see tracer/root.c */
     int store;
     int64_t store_ns; /* the real time of its creation */
+    /* By process: it has bound a Unix socket on a shared volume. */
+    bool shares_socket[GUEST_PROCESS_MAX];
 };
 /* In host byte order. */
 uint32_t programs_address(const struct program_hosts *hosts, uint32_t process);

@@ -138,6 +138,28 @@ def shares():
     sim('run', *FILES, '--jobs', '1')  # no world sees the files of the one before
 
 
+def shared_sockets():
+    """A host reaches its own socket on a shared volume, even a stale one, but not that of another host."""
+    Path('main.c').write_text("""#include <sys/socket.h>
+#include <sys/un.h>
+#include <stdio.h>
+#include <unistd.h>
+int main(int count, char **words) {
+    struct sockaddr_un name = {AF_UNIX, "/share/socket"};
+    int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+    if (count > 1) return bind(fd, (void *)&name, sizeof(name)) || listen(fd, 1) || sleep(2);
+    puts(connect(fd, (void *)&name, sizeof(name)) == 0 ? "connected" : "refused");
+}
+""")
+    execute('cc', '-static', '-o', make_root() / 'bin/socket', 'main.c')
+    entries = 'one.share = common /share\ntwo.share = common /share'
+    output = run({'one': 'socket listen & sleep 1; socket; wait; socket', 'two': ':'}, entries, 'run 3s',
+                 words=('--strict',))
+    expect_text('its own socket', output, '(?s)prints: connected.*prints: refused')
+    output = run({'one': 'socket listen', 'two': 'sleep 1; socket'}, entries, 'run 3s', words=('--strict',), code=2)
+    expect_text('the socket of another host', output, 'a Unix socket of another host.*TCP')
+
+
 def order():
     write({'db': 'sleep 2; touch /up', 'web': ':'},
           'db.ready = sh -c "[ -e /up ] && [ {name} = db ]"\nsetup = sh -c "sleep 1"\nsetup.root = {here}/image\n'
@@ -301,6 +323,6 @@ def mistakes():
 
 
 main([
-    settings, users, disks, unsafe_syncs, shares, order, many_hosts, templates, isolation, replay, killed,
-    static_program, mistakes
+    settings, users, disks, unsafe_syncs, shares, shared_sockets, order, many_hosts, templates, isolation, replay,
+    killed, static_program, mistakes
 ])

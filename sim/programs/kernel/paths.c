@@ -313,6 +313,10 @@ int64_t paths_find_socket(struct thread *thread, uint64_t at, bool creates, stru
          !tracer_owns_device(thread->kernel->tracer, status->st_dev))) {
         return -ENOENT;
     }
+    result = S_ISSOCK(status->st_mode) ? root_use_socket(thread, place.path, creates) : 0;
+    if (result != 0) {
+        return result;
+    }
     user = tracee_get_ids(thread->tracee).user;
     return creates || user == 0 || (status->st_mode & (user == status->st_uid ? 0200 : 022)) != 0
                ? 0

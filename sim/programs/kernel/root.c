@@ -218,6 +218,25 @@ void root_note_input(const struct kernel *kernel, void (*note)(const char *path)
     }
 }
 
+/* A refused connection would otherwise look like a bug of the other host. A host with a socket of
+ * its own on a shared volume may find that one stale, so it gets no report. */
+int64_t root_use_socket(struct thread *thread, const char *path, bool creates)
+{
+    const struct kernel *kernel = thread->kernel;
+    const char *rest;
+    const struct tracer_mount *mount =
+        kernel->root == NULL ? NULL : find_mount(kernel->root, path, &rest);
+
+    if (mount == NULL || mount->kind != TRACER_SHARE) {
+        return 0;
+    }
+    kernel->hosts->shares_socket[kernel->number] |= creates;
+    return kernel->hosts->shares_socket[kernel->number]
+               ? 0
+               : unsupported(thread, ECONNREFUSED, "a Unix socket of another host",
+                             "connect the hosts with TCP");
+}
+
 /* ---- the status of files ---- */
 
 /* Files are numbered in the order of their first use. Folders count apart, because an overlay gives

@@ -20,6 +20,8 @@ int64_t root_translate(const struct kernel *kernel, char path[PATH_BYTES]);
 void root_note_input(const struct kernel *kernel, void (*note)(const char *path), const char *path);
 /* For a file of the root or of its volumes. The kernel must have a root. */
 void root_hide_status(const struct kernel *kernel, struct stat *status);
+/* The thread has created the Unix socket at `path`, or wants to reach it. 0 or -errno. */
+int64_t root_use_socket(struct thread *thread, const char *path, bool creates);
 /* The thread syncs a file that is not on the simulated disk. */
 void root_question_sync(struct thread *thread, int descriptor);
 
