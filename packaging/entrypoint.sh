@@ -88,7 +88,10 @@ if [ ! -f "$conf/zoo.cfg" ]; then
             setting clientPort "${ZOO_PORT:-2181}"
         fi
         [ -z "$extra" ] || printf '%s\n' "$extra"
-    } >"$conf/zoo.cfg"
+    } >"$conf/zoo.cfg.new"
+    # The file is written only once, so a kill or a power loss must not leave a part of it.
+    sync "$conf/zoo.cfg.new"
+    mv -T "$conf/zoo.cfg.new" "$conf/zoo.cfg"
 fi
 if [ ! -f "$data/myid" ]; then
     # A power loss must not leave the file empty, because the server would then never start again.
