@@ -33,7 +33,13 @@ static void print_result(const struct closing *closing)
 
     if (!good && closing->failed > 0) {
         print_word("FAILED", false);
-        print_count("", closing->failed, "world");
+        if (!closing->calibration_failed) {
+            print_count("", closing->failed, "world");
+        } else if (closing->failed == 1) {
+            fputs("a calibration run", stdout);
+        } else {
+            print_count("a calibration run and ", closing->failed - 1, "world");
+        }
         printf(" %s a finding", closing->failed == 1 ? "has" : "have");
     } else if (!good && !closing->interrupted) {
         print_word("FAILED", false);

@@ -15,6 +15,7 @@
 #include "sim/report/stacks.h"
 #include "sim/report/story.h"
 #include "sim/report/warnings.h"
+#include "sim/search/random/calibration.h"
 #include "sim/search/stop.h"
 #include "sim/support/release.h"
 
@@ -303,6 +304,13 @@ static void print_closing(const struct campaign_report *report,
 
     for (uint32_t i = 0; i < report->byzantine.group_count; i++) {
         closing.lost += report->byzantine.groups[i].losses;
+    }
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        const uint64_t seed = report->kinds[i].first_seed;
+
+        closing.calibration_failed |= report->kinds[i].result != RUN_GOOD &&
+                                      seed - CALIBRATION_SEED < CALIBRATION_RUNS &&
+                                      (seed < report->first || seed >= report->next);
     }
     text_init(&next, room, sizeof(room));
     put_next(report, settings, verdict->exit_code == CLI_OK, &next);
