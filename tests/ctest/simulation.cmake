@@ -174,7 +174,7 @@ programs_test(actions.upgrades programs 400 actions.py zookeeper from_apache LON
 programs_test(templates simulation 25 templates.py)
 programs_test(roots simulation 6 roots.py)
 programs_test(compose simulation 15 compose.py conversion refusals interruption colleague templates entrypoints)
-programs_test(compose.tutorial programs 120 compose.py real_compose tutorial)
+programs_test(compose.tutorial programs 180 compose.py real_compose tutorial)
 programs_test(compose.own_image programs 60 compose.py own_image)
 programs_test(features simulation 5 features.py)
 programs_test(groups simulation 10 groups.py causes known saved_logs cited_lines assertions)

@@ -9,13 +9,14 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import socket
 import subprocess
 from pathlib import Path
 
-from harness import PROGRAM, execute, main
+from harness import HERE, PROGRAM, execute, main
 from image_builder import Layer, add_health_check, build
 from support.checks import ROOT, cannot_run, check, expect, expect_text, wait_until
 
@@ -295,6 +296,9 @@ def tutorial():
     outputs = make('mydb', 'replay', code=2), make('clone/mydb', 'replay', code=2, **user)
     own, other = (re.findall(r'VIOLATED seed .* fingerprint (\w+)', output) for output in outputs)
     check(own and own == other, f'the replay of another user differs: {outputs}')
+    Path('replay').write_text(f'cd mydb; {shlex.quote(PROGRAM)} sim run found --programs mydb.programs --quiet')
+    expect_text('the replay on another machine', execute(HERE / 'other_machine', 'replay'),
+                f'VIOLATED seed .* fingerprint {own[0]}')
     Path('compose.yaml').write_text(compose.replace('--appendonly yes', '--appendonly yes --appendfsync always'))
     output = make('mydb', 'update', 'replay')
     expect_text('the fix', output, 'would have failed before')
