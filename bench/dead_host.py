@@ -3,11 +3,13 @@
 The last two rows have no fault. They count the needless elections that the short ticks cause under full load.
 """
 import json
+import os
 import statistics
 import subprocess
 import sys
 
-SYSTEMS = {'Terrarium': [], 'Apache': ['--program', 'apache', '--jvm-warm', '15']}
+APACHE = f'apache:{os.environ["APACHE_JARS"]}' if 'APACHE_JARS' in os.environ else 'apache'
+SYSTEMS = {'Terrarium': [], 'Apache': ['--program', APACHE, '--jvm-warm', '15']}
 SETTINGS = {
     'usual': [],
     'fast': ['tickTime=100', 'syncLimit=5', 'initLimit=200', 'minSessionTimeout=4000', 'maxSessionTimeout=40000'],

@@ -25,7 +25,7 @@ from pathlib import Path
 from typing import Any
 
 import raw
-from servers import APACHE, Ensemble, default_place
+from servers import Ensemble, apache_command, default_place
 
 TIMEOUT_S = 6
 ROUNDS, EVENTS, STREAM = 5, 6, 72  # the first round only warms up
@@ -78,7 +78,7 @@ class Client:
         host = f'127.0.0.1:{port}'
         command = [sys.executable, __file__, '--serve', library, host]
         if library == 'java':
-            command = [*APACHE[:-1], 'org.apache.zookeeper.ZooKeeperMain', '-server', host,
+            command = [*apache_command()[:-1], 'org.apache.zookeeper.ZooKeeperMain', '-server', host,
                        '-timeout', str(TIMEOUT_S * 1000)]
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                         stderr=subprocess.STDOUT, text=True)
@@ -199,7 +199,7 @@ def main() -> int:
     parser.add_argument('program', help='the terrarium program')
     parser.add_argument('--kills', type=int, default=3, help='failovers; the median counts (default: 3)')
     options = parser.parse_args()
-    commands = [[options.program, 'server'], APACHE]
+    commands = [[options.program, 'server'], apache_command()]
     good = True
     print('client\tephemeral\tmeasure\tterrarium_ms\tapache_ms', flush=True)
     ours, theirs = map(measure_clients, commands)

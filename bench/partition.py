@@ -25,7 +25,7 @@ from kazoo.client import KazooClient  # type: ignore[import]
 
 from raw import allow_many_sockets
 from relays import ELECTION, QUORUM, RelayedEnsemble
-from servers import APACHE, Ensemble, default_place
+from servers import Ensemble, apache_command, default_place
 
 # Each fault by name: whether it affects the leader, which ports it affects, and what happens to their connections.
 FAULTS = {'reset link': (False, (QUORUM,), 'reset'), 'silent link': (False, (QUORUM,), 'silent'),
@@ -67,7 +67,7 @@ class Trial:
         self.writer = connect(f'{ensemble.host(victim)},{others}', timeout_s)
         self.rival = connect(others, 20 * timeout_s)
         self.lock = self.holder.create('/lock-', ephemeral=True, sequence=True)
-        self.must_recover = ensemble.command != APACHE  # with a deaf leader, Apache has stalled for longer
+        self.must_recover = ensemble.command != apache_command()  # with a deaf leader, Apache has stalled for longer
         self.told: list[float] = []
         self.holder.add_listener(lambda state: self.told.append(time.monotonic()))
 
@@ -123,7 +123,7 @@ def partitions(options: argparse.Namespace) -> int:
     ours = [options.program, 'server']
     systems: dict[str, tuple[list[str], dict[str, str]]] = {'terrarium': (ours, {})}
     if not options.alone:
-        systems.update({'terrarium, key off': (ours, KEY_OFF), 'apache': (APACHE, {})})
+        systems.update({'terrarium, key off': (ours, KEY_OFF), 'apache': (apache_command(), {})})
     common = {'tickTime': str(options.tick), 'syncLimit': str(options.sync_limit)}
     broken = 0
     print('fault\ttimeout\tsystem\tstall\tmargin\tleast margin')

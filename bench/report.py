@@ -27,7 +27,7 @@ def heading(build: str) -> dict[str, str]:
     return {
         'command': ' '.join([f'bench/{Path(sys.argv[0]).name}', *(Path(word).name for word in sys.argv[1:])]),
         'terrarium': f'{version[0]}, {version[2]}',
-        'apache': f'{output("dpkg-query", "-W", "-f", "${Version}", "libzookeeper-java")}, {output("java", "-version").splitlines()[0]}',
+        'apache': output('bench/apache', '--version'),
         'date': time.strftime('%Y-%m-%d', time.gmtime()),
         'machine': f'{model}, {os.cpu_count()} cores, {platform.system()} {platform.release()}',
         'load before': ' '.join(f'{load:.2f}' for load in os.getloadavg()),

@@ -15,11 +15,14 @@ from pathlib import Path
 from support import launcher
 
 ROOT = Path(__file__).resolve().parent.parent
-APACHE = ['java', '-cp', '/usr/share/java/zookeeper.jar:/usr/share/java/*', launcher.APACHE_MAIN]
 PATIENCE_S = 60
-SNAPSHOTS_KEPT = 3
 
 signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(128 + number))  # and on the way out servers are stopped
+
+
+def apache_command(*options: str) -> list[str]:
+    """For the release in APACHE_JARS, or else Debian's. Unlike the tests, benchmarks keep the JVM's default compilers."""
+    return ['java', *options, '-cp', launcher.class_path() or '', launcher.APACHE_MAIN]
 
 
 def default_place() -> str:
@@ -91,16 +94,16 @@ class Ensemble:
             self.process(i).wait()  # a wait with a timeout polls, which would delay the caller's measurement
             self.servers.forget(i + 1)
 
-    def purge(self) -> None:
-        """Remove what zkCleanup.sh removes: a minute of load leaves 20 GB otherwise."""
+    def purge(self, kept: int) -> None:
+        """Removes what `zkCleanup.sh -n KEPT` removes: a minute of load leaves 20 GB otherwise."""
         for data in self.work.glob('*/version-2'):
             snapshots = sorted(data.glob('snapshot.*'), key=zxid_of)
-            if len(snapshots) <= SNAPSHOTS_KEPT:
+            if len(snapshots) <= kept:
                 continue
-            oldest = zxid_of(snapshots[-SNAPSHOTS_KEPT])
+            oldest = zxid_of(snapshots[-kept])
             logs = sorted(data.glob('log.*'), key=zxid_of)
             needed = max((zxid_of(log) for log in logs if zxid_of(log) <= oldest), default=0)
-            for path in [*snapshots[:-SNAPSHOTS_KEPT], *(log for log in logs if zxid_of(log) < needed)]:
+            for path in [*snapshots[:-kept], *(log for log in logs if zxid_of(log) < needed)]:
                 path.unlink(missing_ok=True)
 
     def stop(self) -> None:
