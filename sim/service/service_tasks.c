@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/rand.h"
+#include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 #include "sim/service/service_wire.h"
 #include "sim/world/misuse.h"
@@ -415,11 +416,11 @@ void service_client_crashed(struct guest_run *run, struct service_client *client
     }
     if (client->current != NULL) {
         client->current->persistent = false; /* the servers are not to blame */
-        end_task(run, client, &lost, span_text("the client crashed"), false);
+        end_task(run, client, &lost, span_text(OUTPUT_CLIENT_CRASHED), false);
     }
     for (; queued != NULL; queued = queued->next) {
         guest_op_end(run, queued->op->tag, GUEST_OP_FAILED,
-                     span_text("the client crashed before it sent the request"));
+                     span_text(OUTPUT_CLIENT_CRASHED " before it sent the request"));
     }
     client->verify_waits = false;
 }

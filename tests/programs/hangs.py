@@ -48,6 +48,16 @@ def hung_client():
     expect_text('a run', sim('run', 'test.scn', *programs(client='stuck'), code=1), 'client program of c1 hangs')
 
 
+def crashed_client():
+    """The servers are not to blame for final operations that have ended with their client."""
+    Path('base.scn').write_text(CLUSTER + 'workload clients=1 until=500ms\nat 1s pause all for 1s\nat +0s verify\n'
+                                'at +100ms crash c1\nwithin 10ms expect verified\n')
+    output = sim('fuzz', 'base.scn', '--profile', 'quiet', '--seeds', '2..2', '--plain', '--json', *programs(), code=3)
+    story = objects(output)[-1]['findings'][0]['story']
+    expect_text('the reason', story['what'], 'the client crashed')
+    expect('the blame', story['blame'], '')
+
+
 def operation_that_never_succeeds():
     expect_text('a cas', search('--strict', client='refuses', seeds='1..6', code=2),
                 r'none of the \d+ operations `cas`')
@@ -69,5 +79,5 @@ def open_deadlines():
         expect(lines, objects(sim('run', 'test.scn', '--json', code=code))[0]['sim_seconds'], seconds)
 
 
-main([refusals_are_answers, hung_servers, client_that_cannot_choose, hung_client, operation_that_never_succeeds,
-      clients_wait_for_the_cluster, open_deadlines])
+main([refusals_are_answers, hung_servers, client_that_cannot_choose, hung_client, crashed_client,
+      operation_that_never_succeeds, clients_wait_for_the_cluster, open_deadlines])

@@ -131,6 +131,9 @@ static const char *blame_line(struct run *run, const struct scn_line *line,
     if (strstr(story->what, OUTPUT_CLIENT_IS_BUSY) != NULL) {
         return RUN_BLAME_CLIENTS;
     }
+    if (strstr(story->what, OUTPUT_CLIENT_CRASHED) != NULL) {
+        return ""; /* a fault, its own bug or a server's reply may have ended it */
+    }
     if (!run_reads_output(run->scenario, condition)) {
         return NULL;
     }

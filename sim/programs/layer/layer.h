@@ -23,6 +23,8 @@
 
 /* Why an operation has never reached its server. */
 #define OUTPUT_CLIENT_IS_BUSY "the client program is still busy with an earlier request"
+/* Why an operation has no result. */
+#define OUTPUT_CLIENT_CRASHED "the client crashed"
 
 /* The role `holder` is left out unless `with_holder` is set. */
 struct layer programs_layer(bool with_holder);
