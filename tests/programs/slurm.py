@@ -117,7 +117,7 @@ def campaign():
     check(tasks.count('JobState=COMPLETED') == 4 and ' NodeList=one' in tasks and ' NodeList=two' in tasks, tasks)
     report = Path('report.txt').read_text()
     expect_text('the merged report', report, ': 40 worlds, [1-9][0-9]* finding')
-    expect_text('the story of the finding', report, r'(?s)(crash|restart) c1.*c1  finished 1')
+    expect_text('the story of the finding', report, r'(?s)(kill -9|power loss|restart) of c1.*c1  finished 1')
     expect_text('the command that replays it', report, "--program 'app=sh -c")
 
 
