@@ -51,11 +51,14 @@ static void add_line(struct shrink *shrink, struct text *line)
     line->len = 0;
 }
 
-static void keep_set_up(struct shrink *shrink)
+static void keep_set_up(struct shrink *shrink, bool with_fuzz)
 {
     shrink->spare.count = 0;
     for (uint32_t at = 0; at < shrink->text.count; at++) {
-        if (!shrink_is_timed(shrink_line(shrink, at)) && shrink_line(shrink, at)->kind != SCN_RUN) {
+        const struct scn_line *line = shrink_line(shrink, at);
+
+        if (!shrink_is_timed(line) && line->kind != SCN_RUN &&
+            (with_fuzz || line->kind != SCN_FUZZ)) {
             shrink->spare.lines[shrink->spare.count++] = shrink->text.lines[at];
         }
     }
@@ -87,7 +90,7 @@ static void write_guess(void *context, uint32_t task)
     char room[200];
     struct text line;
 
-    keep_set_up(shrink);
+    keep_set_up(shrink, true);
     text_init(&line, room, sizeof(room));
     text_format(&line, "at 2s %s %.*s for %s",
                 shrink_line(shrink, guess->error)->action->fault->name, (int)name.len,
@@ -184,7 +187,8 @@ static uint32_t suspect_power_loss(struct shrink *shrink)
     return suspect;
 }
 
-/* The final reads begin at once, so that no later write hides the loss. */
+/* The final reads begin at once, so that no later write hides the loss. Each time is also tried
+ * without the `fuzz` line, with which a power loss may seldom lose anything. */
 static void write_loss(void *context, uint32_t task)
 {
     const struct guess *guess = context;
@@ -195,9 +199,9 @@ static void write_loss(void *context, uint32_t task)
     char room[200];
     struct text line;
 
-    keep_set_up(shrink);
+    keep_set_up(shrink, task < ARRAY_COUNT(crash_times));
     text_init(&line, room, sizeof(room));
-    text_format(&line, "at %s crash ", crash_times[task]);
+    text_format(&line, "at %s crash ", crash_times[task % ARRAY_COUNT(crash_times)]);
     text_span(&line, bits_count(hits) == 1 ? shrink->parsed->names[__builtin_ctzll(hits)].text
                                            : span_text("all"));
     add_crash(guess, &line);
@@ -209,12 +213,13 @@ static void write_loss(void *context, uint32_t task)
 
 bool shrink_lost_write(struct shrink *shrink)
 {
-    const uint32_t tasks = ARRAY_COUNT(crash_times);
     struct guess guess = {.shrink = shrink, .crash = suspect_power_loss(shrink)};
+    uint32_t tasks = ARRAY_COUNT(crash_times);
 
     if (!shrink->course->lost_write || shrink_needs_repairs(shrink) || guess.crash == SCN_NONE) {
         return false;
     }
+    tasks *= shrink->parsed->fuzz != NULL ? 2 : 1;
     write_loss(&guess, 0);
     return shrink->spare.count < shrink->text.count &&
            shrink_try_first(shrink, tasks, write_loss, &guess) < tasks;
@@ -254,7 +259,7 @@ bool shrink_isolated_holder(struct shrink *shrink)
     if (outage_s == 0 || strncmp(shrink->report->what, EXCLUSIVE, strlen(EXCLUSIVE)) != 0) {
         return false;
     }
-    keep_set_up(shrink);
+    keep_set_up(shrink, true);
     text_init(&line, room, sizeof(room));
     text_format(&line, "at 2s isolate holder for %us", outage_s + MARGIN_S);
     add_line(shrink, &line);
