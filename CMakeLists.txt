@@ -127,7 +127,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   foreach(folder cli/bench cli/server cli/shell cli/sim cli/sim/* sim/campaign sim/cmd sim/load sim/report sim/report/plot
           cli/testserver sim/inspect sim/programs/kernel sim/programs/kernel/proc sim/programs/tracer sim/runner/review
           sim/cluster sim/templates sim/programs sim/programs/layer sim/report/view sim/zk/programs sim/zk/report
-          cli cli/store command sim/search sim/search/random
+          cli cli/store command sim/search sim/search/random sim/zk/fuzz
           sim/search/explore sim/search/likely sim/search/nearby sim/search/shrink)
     file(GLOB sources ${folder}/*.c)
     list(FILTER sources EXCLUDE REGEX "/server(_audit|_debug|_log)?\\.c$") # these may run for each request

@@ -18,6 +18,8 @@ add_library(terrarium_flags INTERFACE)
 target_compile_options(terrarium_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wundef -Wvla
   -Wcast-qual -Wwrite-strings -Wformat=2 -Wnull-dereference ${werror} -fno-strict-aliasing)
+# Assertions name their file relative to the repository, so the program does not depend on the directory of the clone.
+target_compile_options(terrarium_flags INTERFACE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 if(TERRARIUM_ASAN)
   add_compile_options(-fsanitize=address -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address)
