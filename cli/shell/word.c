@@ -97,13 +97,18 @@ static bool word_response_has(const struct bytes *in, size_t from, const char *w
     return in->len >= from + len && memcmp(in->at + from, what, len) == 0;
 }
 
+static bool word_has_response(const struct blocking_socket *conn)
+{
+    return conn->in.len > 0 && (conn->keys != NULL || conn->in.at[0] != TLS_ALERT);
+}
+
 /* Print the response and return the exit code. */
 static int word_print(const struct blocking_socket *conn, const char *word, const char *address,
                       bool in_time)
 {
     const struct bytes *in = &conn->in;
 
-    if (in->len == 0 || (conn->keys == NULL && in->at[0] == TLS_ALERT)) {
+    if (!word_has_response(conn)) {
         if (conn->open && in_time && !word_is_known(word)) {
             (void)cli_unknown(address, word, word_known);
         } else {
@@ -128,6 +133,24 @@ static int word_print(const struct blocking_socket *conn, const char *word, cons
     return CLI_OK;
 }
 
+/* A port with the wrong kind of encryption also closes without a response, so an empty list of
+ * digests is believed only if the server responds to another word. */
+static bool word_is_empty_list(const struct blocking_socket *conn, struct mem *mem,
+                               const char *word)
+{
+    struct blocking_socket second;
+    bool responds;
+
+    if (strcmp(word, "hash") != 0 || !conn->open || conn->in.len > 0) {
+        return false;
+    }
+    blocking_socket_init(&second, mem, conn->keys);
+    blocking_socket_dial(&second, 1, span_text(conn->server));
+    responds = word_ask(&second, "srvr") && word_has_response(&second);
+    blocking_socket_drop(&second);
+    return responds;
+}
+
 static int word_send(struct tls_context *keys, const char *word, const char *address)
 {
     struct mem_heap heap;
@@ -144,7 +167,12 @@ static int word_send(struct tls_context *keys, const char *word, const char *add
     blocking_socket_init(&conn, &heap.mem, keys);
     blocking_socket_dial(&conn, 1, span_text(full));
     in_time = word_ask(&conn, word);
-    code = word_print(&conn, word, address, in_time);
+    if (in_time && word_is_empty_list(&conn, &heap.mem, word)) {
+        cli_error(address, "note: the list is empty; a server adds a digest for every 128th zxid");
+        code = CLI_OK;
+    } else {
+        code = word_print(&conn, word, address, in_time);
+    }
     blocking_socket_drop(&conn);
     return code;
 }

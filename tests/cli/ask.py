@@ -36,19 +36,20 @@ def alone():
     return prefix if subprocess.run(prefix + ["true"], capture_output=True, check=False).returncode == 0 else None
 
 
-def mock(answer):
-    """A server that reads a word and answers with these bytes; None: it keeps silent. Returns its address."""
+def mock(*answers):
+    """A server that reads a word and answers each connection with these bytes; None: it keeps silent. Returns its address."""
     listener = socket.create_server(("127.0.0.1", 0))
 
     def serve():
-        connection = listener.accept()[0]
-        connection.recv(4)
-        if answer is None:
-            while connection.recv(4096):  # until the other end gives up
-                pass
-        else:
-            connection.sendall(answer)
-        connection.close()
+        for answer in answers:
+            connection = listener.accept()[0]
+            connection.recv(4)
+            if answer is None:
+                while connection.recv(4096):  # until the other end gives up
+                    pass
+            else:
+                connection.sendall(answer)
+            connection.close()
 
     threading.Thread(target=serve, daemon=True).start()
     return "127.0.0.1:%d" % listener.getsockname()[1]
@@ -130,6 +131,8 @@ def words(asker, port):
     asker.expect(1, "", "no response within 5 s; if this port requires TLS, use --tls FILE", "word", "srvr", mock(None))
     asker.expect(1, "", "if this port requires TLS, use --tls FILE", "word", "srvr", mock(b"\x15\x03\x03\x00\x02\x02\x16"))
     asker.expect(1, "", "if this port requires TLS, use --tls FILE", "word", "srvr", mock(b""))
+    asker.expect(1, "", "if this port requires TLS, use --tls FILE", "word", "hash", mock(b"", b""))
+    asker.expect(0, "", "note: the list is empty", "word", "hash", mock(b"", b"Mode: standalone\n"))
     waiting = "This ZooKeeper instance is not currently serving requests\n"
     asker.expect(0, waiting, "^terrarium: 127.0.0.1:[0-9]+: the server is running but has no quorum", "word", "srvr", mock(waiting.encode()))
 
