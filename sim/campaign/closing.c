@@ -63,6 +63,12 @@ void closing_print(const struct closing *closing)
                                     9 * evidence_all(closing->evidence, EVIDENCE_PADDED)) {
         fputs("; large values were not tested, because the client ignores \"bytes\"", stdout);
     }
+    if (closing->failed == 0 && closing->sheltered > 0) {
+        print_count("; ", closing->sheltered, "server");
+        fputs(" with test commands got no kills or disk faults, which need the line "
+              "`tests host-faults=on`",
+              stdout);
+    }
     print_count("\ntested: ", closing->worlds, "world");
     if (operations > 0) { /* those that an application makes by itself are not counted */
         print_count(", ", operations, "operation");

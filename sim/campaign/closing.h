@@ -11,6 +11,7 @@ struct closing {
     uint64_t worlds;
     uint64_t failed, known, lost; /* those with a new finding, a known one, an expected loss */
     uint32_t pairs, pairs_tried;  /* of an event and a fault */
+    uint32_t sheltered;           /* the servers that were spared faults of the profile */
     bool calibration_failed;      /* one of `failed`, but none of `worlds` */
     bool interrupted;
     const char *next;

@@ -291,6 +291,7 @@ static void print_closing(const struct campaign_report *report,
                           const struct campaign_settings *settings, const struct verdict *verdict)
 {
     char room[COMMAND_BYTES + CAMPAIGN_WORLD_BYTES];
+    const uint32_t sheltered = random_sheltered_servers(&settings->ask);
     struct closing closing = {.verdict = verdict,
                               .evidence = &report->evidence,
                               .worlds = report->worlds,
@@ -311,6 +312,9 @@ static void print_closing(const struct campaign_report *report,
         closing.calibration_failed |= report->kinds[i].result != RUN_GOOD &&
                                       seed - CALIBRATION_SEED < CALIBRATION_RUNS &&
                                       (seed < report->first || seed >= report->next);
+    }
+    if (sheltered > 0 && random_asks_for_host_faults(&settings->ask)) {
+        closing.sheltered = sheltered;
     }
     text_init(&next, room, sizeof(room));
     put_next(report, settings, verdict->exit_code == CLI_OK, &next);

@@ -180,17 +180,18 @@ bool templates_allow(struct test_selection selection, const struct test_command 
            (!names_stage || templates_name(selection, command->name));
 }
 
-bool templates_shelter_servers(const struct scenario *scenario)
+uint32_t templates_sheltered_servers(const struct scenario *scenario)
 {
     const struct scn_line *line = templates_line(scenario);
+    uint32_t count = 0;
 
     for (uint32_t i = 0; i < scenario->name_count; i++) {
         if (scenario->names[i].kind == SCN_NAME_SERVER &&
-            templates_of_host(scenario, &scenario->names[i]) == NULL) {
-            return false;
+            templates_of_host(scenario, &scenario->names[i]) != NULL) {
+            count++;
         }
     }
-    return line == NULL || line->args[TESTS_HOST_FAULTS].number == 0;
+    return line == NULL || line->args[TESTS_HOST_FAULTS].number == 0 ? count : 0;
 }
 
 /* ---- mistakes ---- */

@@ -50,8 +50,8 @@ bool templates_name(struct test_selection selection, struct span command);
 bool templates_allow(struct test_selection selection, const struct test_command *command);
 /* Can the scenario run its tests? If not, the reason is appended to `why`. */
 bool templates_fit(const struct scenario *scenario, struct text *why);
-/* Does the scenario keep crashes and disk faults away from all its servers? */
-bool templates_shelter_servers(const struct scenario *scenario);
+/* The number of servers from which the scenario keeps crashes and disk faults away. */
+uint32_t templates_sheltered_servers(const struct scenario *scenario);
 /* The next name of a driver or `anytime_` command in alphabetical order; empty after the last. */
 struct span templates_next_name(const struct scenario *scenario, struct span template,
                                 struct span after);

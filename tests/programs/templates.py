@@ -182,6 +182,19 @@ def shelter():
     expect_text('a written crash', output, '(?s)parallel_driver_x #1 is killed.*ends with exit code 0')
 
 
+def sheltered_pass():
+    """A pass says so if servers were spared the faults of its profile."""
+    def result(line, hosts, profile='crash'):
+        write({'parallel_driver_x': 'sleep 0.3'}, f'{line}\nrun 1s', cluster='nodes=2',
+              programs=hosts + '.tests = {here}/tests\n')
+        return sim('fuzz', *FILES, '--profile', profile, '--seeds', '1..1').splitlines()[-3]
+
+    expect_text('one server', result('', 'n2'), '^PASSED.*; 1 server with test commands got no kills.*host-faults=on')
+    expect_text('all servers', result('', 'node'), '^PASSED.*; 2 servers with test commands')
+    for plain in result('tests host-faults=on', 'n2'), result('', 'n2', 'network'):
+        expect('no fault was left out', plain, 'PASSED: no world has a finding')
+
+
 def searches():
     """A driver fails when a request takes long, which needs a fault."""
     Path('server.py').write_text('import socket\ns = socket.create_server(("", 7000))\n'
@@ -242,4 +255,5 @@ def mistakes():
     expect_text('another program', output, 'note: run.sh is not run')
 
 
-main([schedule, singleton, last_commands, failures, obligations, set_up, hosts, shelter, searches, mistakes])
+main([schedule, singleton, last_commands, failures, obligations, set_up, hosts, shelter, sheltered_pass,
+      searches, mistakes])

@@ -115,6 +115,10 @@ kind_set random_kinds_of(const struct random_ask *ask);
 bool random_is_dense(const struct random_ask *ask);
 /* Its dense worlds are Byzantine, and follow the decisions of the servers. */
 bool random_tests_locking(const struct random_ask *ask);
+/* The number of servers that get no crashes or disk faults, because they have test commands. */
+uint32_t random_sheltered_servers(const struct random_ask *ask);
+/* Does the profile have crashes or disk faults that are not omitted? */
+bool random_asks_for_host_faults(const struct random_ask *ask);
 /* Can these worlds have twins that the generator of all guests adds? */
 bool random_wants_twins(const struct random_ask *ask);
 /* The kinds `omit` and their stronger forms: `late-dup` is one of `dup`. */

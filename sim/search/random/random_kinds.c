@@ -306,6 +306,11 @@ static kind_set kinds_of_profile(const struct random_ask *ask)
     return kinds | (ask->profile == PROFILE_QUIET ? 0 : BIT(BUGGIFY));
 }
 
+bool random_asks_for_host_faults(const struct random_ask *ask)
+{
+    return (kinds_of_profile(ask) & ~ask->omit & (KINDS_CRASH | KINDS_DISK)) != 0;
+}
+
 static kind_set kinds_of_system(const struct random_ask *ask)
 {
     return fault_kinds_for(ask->traits.has_programs ? FOR_PROGRAMS : FOR_GUESTS) | KINDS_LIES |

@@ -16,10 +16,17 @@ bool random_has_tests(const struct random_ask *ask)
     return layers_have(ask->guest, LAYER_TEMPLATES);
 }
 
+uint32_t random_sheltered_servers(const struct random_ask *ask)
+{
+    return ask->base != NULL && random_has_tests(ask) ? templates_sheltered_servers(ask->base) : 0;
+}
+
 /* Episodes are made of crashes and partitions, and a single server then has neither. */
 kind_set random_sheltered_kinds(const struct random_ask *ask)
 {
-    if (!random_has_tests(ask) || ask->base == NULL || !templates_shelter_servers(ask->base)) {
+    const uint32_t sheltered = random_sheltered_servers(ask);
+
+    if (sheltered == 0 || sheltered < ask->base->server_count) {
         return 0;
     }
     return KINDS_CRASH | KINDS_DISK | KINDS_LOSS | BIT(BURST) |
