@@ -80,6 +80,16 @@ def trickle():
     check(acknowledged(f'{start}\nat +1s rush 1') > 20, '`rush` must resume the workload')
 
 
+def own_workload():
+    """After a disk error, a client reads back a single server, unless that would overrule the user's workload."""
+    programs = store()
+    for options, reads_back in ('keys=2', True), ('reads=90%', False), ('from=1s', False), ('until=5s', False):
+        Path('base.scn').write_text(f'cluster programs nodes=1 service=kv\nworkload clients=2 {options}\n')
+        text = sim('fuzz', 'base.scn', *programs, '--print', '--seeds', 12)
+        expect_text('an aimed error', text, 'fail-fsync Hit')
+        expect(options, 'trickle reads=' in text, reads_back)
+
+
 def walk():
     """n1 has all data, so the calibration measures a failover only if another node claims to lead."""
     Path('base.scn').write_text('cluster programs service=kv survives=1 leader=leads\n')
@@ -127,4 +137,4 @@ def flood():
                                    '--seeds', 2), 'a calibration run was stopped after 100000 events')
 
 
-main([file_events, pairs, even_coverage, trickle, walk, large_values, cached_calibration, flood])
+main([file_events, pairs, even_coverage, trickle, own_workload, walk, large_values, cached_calibration, flood])

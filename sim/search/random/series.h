@@ -125,7 +125,7 @@ void series_put_aimed_episode(struct series *series, struct pair pair);
 
 /* ---- series_walk.c ---- */
 
-/* Can `trickle` replace the workload for a while? */
+/* Can `trickle` replace the workload for a while? It would overrule a user's `reads=`. */
 bool series_can_trickle(const struct series *series);
 bool series_can_walk(const struct series *series);
 void series_begin_walk(struct series *series);

@@ -171,7 +171,7 @@ bool series_can_trickle(const struct series *series)
     const struct world *world = series->world;
 
     return series->may_rush && series->write_ms > 0 && !random_has_transactions(world) &&
-           !random_base_replaces(world->ask->base, "workload") &&
+           !random_base_has(world->ask->base, "workload", "reads") &&
            !random_base_has_clients(world->ask->base);
 }
 
@@ -179,7 +179,8 @@ bool series_can_walk(const struct series *series)
 {
     const struct world *world = series->world;
 
-    return series_can_trickle(series) && random_has(world, BIT(CRASH)) && world->survives > 0 &&
+    return series_can_trickle(series) && !random_base_replaces(world->ask->base, "workload") &&
+           random_has(world, BIT(CRASH)) && world->survives > 0 &&
            world->survives + 1 < world->servers && world->servers == random_node_count(world);
 }
 
