@@ -93,11 +93,11 @@ def loses_write(cluster, programs, faults):
     print(output.splitlines()[-1])
 
 
-def example(name, worlds, faults, loss='still lacks', crash='power', known=None):
+def example(name, worlds, faults, loss='still lacks', crash='power', known=()):
     """Runs the command in the first line of the scenario, with and without its optional part.
 
     The short form loses a write to `faults` instead of searching for a loss, and runs a tenth of the safe worlds.
-    The search continues past findings with the title `known`.
+    The search continues past findings with the titles `known`.
     """
     os.chdir(name)
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
@@ -108,7 +108,7 @@ def example(name, worlds, faults, loss='still lacks', crash='power', known=None)
         loses_write(cluster, unsafe[unsafe.index('--programs'):], faults)
     if LONG and unsafe != safe:
         if known:
-            Path('known.txt').write_text(f'{known}\n')
+            Path('known.txt').write_text('\n'.join(known))
             unsafe += ['--known', 'known.txt']
         before = cpu_seconds()
         output = sim(*unsafe, '--plain', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
@@ -133,7 +133,8 @@ def nats():
             env={**os.environ, 'GOBIN': str(folder)})
     execute(PYTHON, '-m', 'venv', 'venv')
     execute('venv/bin/pip', 'install', '--quiet', '--target', folder / 'lib', 'nats-py==2.17.0')
-    example('nats', 30, POWER_LOSS, known='verified')  # the unsafe stream can also stay without a leader
+    # The unsafe stream can also stay without a leader, which either check may notice first.
+    example('nats', 30, POWER_LOSS, known=('verified', 'responsive: clients get "NoStreamResponseError()"'))
 
 
 def sqlite():
