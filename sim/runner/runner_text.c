@@ -38,9 +38,10 @@ static size_t escape_length(struct span rest)
 
 size_t run_strip_escapes(uint8_t *line, size_t len)
 {
-    size_t kept = 0;
+    const uint8_t *first = len == 0 ? NULL : memchr(line, ESCAPE, len);
+    size_t kept = first == NULL ? len : (size_t)(first - line);
 
-    for (size_t at = 0; at < len;) {
+    for (size_t at = kept; at < len;) {
         if (line[at] == ESCAPE) {
             at += escape_length(span_make(line + at, len - at));
         } else {

@@ -62,12 +62,19 @@ void crashes_read(struct thread *thread, struct span bytes)
 {
     struct process_errors *errors = &thread->process->errors;
 
-    for (size_t i = 0; i < bytes.len; i++) {
-        if (bytes.at[i] == '\n') {
-            errors_end_line(thread->kernel, thread->process);
-        } else if (errors->len < sizeof(errors->line)) {
-            errors->line[errors->len++] = bytes.at[i];
+    while (bytes.len > 0) {
+        const uint8_t *end = memchr(bytes.at, '\n', bytes.len);
+        const size_t len = end == NULL ? bytes.len : (size_t)(end - bytes.at);
+        const size_t room = sizeof(errors->line) - errors->len;
+        const size_t kept = len < room ? len : room;
+
+        memcpy(errors->line + errors->len, bytes.at, kept);
+        errors->len += kept;
+        if (end == NULL) {
+            return;
         }
+        errors_end_line(thread->kernel, thread->process);
+        bytes = span_make(end + 1, bytes.len - len - 1);
     }
 }
 
