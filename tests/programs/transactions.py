@@ -176,8 +176,19 @@ def mysql():
 
 
 def mysql_crashes():
+    """Runs random worlds without torn writes. With them, the verdict depends on the prepared database, which is new
+    in each run of this test."""
     prepare_mysql()
-    expect_text('the faults', fuzz('serializable', 'mysql', '--profile', 'crash', worlds=2), r', [1-9]\d* faults')
+    files = '--programs', 'transactions/mysql.programs'
+    timelines = ''
+    for seed in range(1, 21 if LONG else 3):
+        world = sim('fuzz', 'transactions/serializable.scn', *files, '--profile', 'crash', '--seeds', f'{seed}..{seed}',
+                    '--print')
+        Path('world.scn').write_text(re.sub(r' tear=\S+', '', world.replace('disk=tear', 'power')))
+        timeline = sim('run', 'world.scn', *files, '--seed', seed, '--strict')
+        expect_text(f'seed {seed}', timeline, 'in conflict')
+        timelines += timeline
+    expect_text('a power loss', timelines, r'n1 +crash power')
 
 
 def patroni():
