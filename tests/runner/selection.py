@@ -14,7 +14,7 @@ SETUP = "setup"  # the label of builds and downloads, which ctest adds when a te
 SUITES = {"extended": ["simulation", "servers", "sanitizers", "install", "seeds", "memory", "libfuzzer"],
           "wide": ["browser", "libraries", "apache"], "valgrind": ["valgrind"]}
 PARTS = (1, 2)  # of a release
-SECOND_PART = ("programs", "databases", "record", "analyzer")  # its groups
+SECOND_PART = ("programs", "databases", "record", "upstream", "analyzer")  # its groups
 CHEAP_COST = 100000  # tests/ctest/register.cmake subtracts the seconds of a cheap test from this, to start it early
 
 
