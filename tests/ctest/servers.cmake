@@ -45,8 +45,9 @@ terrarium_test(timing.multi_read timing 15 ALONE COMMAND ${python} tests/live/mu
 
 # --- flow control ---
 set(flow_load ${python} tests/live/flow_load.py)
-# Its clients need a core of their own, or it gives up as too busy.
+# Its clients need a core of their own, or they cannot ping on time.
 terrarium_test(live.flow_load servers 45 ALONE COMMAND ${flow_load} ${program} --mix slow-link dead-holders event-burst --random 2 --slack 60)
+server_test(live.flow_stalls servers 8 flow_stalls.py)
 terrarium_test(timing.flow_load timing 200 ALONE COMMAND ${flow_load} ${program} --random 10)
 terrarium_test(long.flow_load long 1900 ALONE COMMAND ${flow_load} ${program} --minutes 30)
 foreach(preset sanitize tsan)

@@ -330,7 +330,7 @@ def run_mix(name, mix, servers, options):
         if servers.peak_mib() > most_mib and not options.any_memory:
             raise Breach(f'a server has used more than {most_mib} MiB')
         return
-    raise Breach('the machine is too busy for this test')
+    raise Breach('the clients could not ping on time in three attempts, for the reasons above')
 
 
 def run_all(options, directory):

@@ -17,6 +17,8 @@ ADD_WATCH, CLOSE_SESSION = 106, -11
 EVENT_XID, PING_XID = -1, -2
 TICK_S = 0.05
 HEAD = 20  # a frame's length, and the header of a reply
+RETRANSMITS_AND_LAST_ACK = struct.Struct('2xB53xI')  # tcpi_retransmits and tcpi_last_ack_recv of struct tcp_info
+Queues = collections.namedtuple('Queues', 'unacknowledged unread')
 now = time.monotonic
 
 
@@ -158,24 +160,34 @@ class Client:
         if now() - self.heard_at <= self.timeout_s * 2 / 3:
             return None
         # A full socket can drop segments, and TCP then retransmits ever later, whatever the server does.
-        if waiting := self.bytes_in_peer():
+        if waiting := self.peer_queues().unacknowledged:
             print(f'{self.name} waits for TCP to deliver {waiting} bytes', flush=True)
             self.heard_at = now()
             return None
         return f'received nothing for {now() - self.heard_at:.1f} s, so it timed out'
 
-    def bytes_in_peer(self):
-        """What the server has written to its socket, and this side has not acknowledged."""
+    def pings_held_back(self):
+        """Whether TCP has kept its pings from a server that reads all it gets.
+
+        After Linux drops a small segment at a full socket, it can also discard each acknowledgement as beyond the window.
+        The socket then sends nothing new until its owner reads, so any server closes the connection as idle.
+        """
+        info = self.socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, RETRANSMITS_AND_LAST_ACK.size)
+        retransmits, last_ack_ms = RETRANSMITS_AND_LAST_ACK.unpack(info)
+        return retransmits > 0 and last_ack_ms / 1000 > self.timeout_s * 2 / 3 and self.peer_queues().unread == 0
+
+    def peer_queues(self):
+        """The bytes that wait in the server's socket. Each number is None if that socket is gone."""
         ports = [f':{address[1]:04X}' for address in (self.socket.getpeername(), self.socket.getsockname())]
         for table in Path('/proc/net').glob('tcp*'):
             for fields in map(str.split, table.read_text(encoding='ascii').splitlines()):
                 if [field[-5:] for field in fields[1:3]] == ports:
-                    return int(fields[4].partition(':')[0], 16)
-        return 0
+                    return Queues(*(int(digits, 16) for digits in fields[4].split(':')))
+        return Queues(None, None)
 
 
 class Stalled(Exception):
-    """This process did not run for so long that its clients did not ping on time."""
+    """The clients did not ping on time, because this process did not run or because TCP held their pings back."""
 
 
 class Breach(Exception):
@@ -230,6 +242,8 @@ class Crowd:
                 if client.is_paced() or now() - client.heard_at > client.timeout_s / 2:
                     client.tick(elapsed_s)
                 client.write()
+                if client.rate == 0 and not client.closed and client.pings_held_back():
+                    raise Stalled(f'TCP has held back the pings of {client.name}')
             if breach := client.breach():
                 raise Breach(f'{client.name} {breach}')
 
