@@ -205,6 +205,9 @@ void zab_leader_on_scanned(struct zab_leader *leader, struct fx *fx, uint64_t no
 /* Drop a learner for invalid input. Does nothing if it is already gone. */
 void zab_leader_refuse(struct zab_leader *leader, struct fx *fx, uint32_t conn, enum reason why);
 void zab_leader_refuse_all(struct zab_leader *leader, struct fx *fx, enum reason why);
+/* A learner has finished its SASL login. Its first packet needs another round trip, so a new leader
+ * waits at least half a tick more for its quorum. */
+void zab_leader_on_login(struct zab_leader *leader, uint64_t now_us);
 /* Check deadlines, send pings and continue streams. */
 void zab_leader_on_time(struct zab_leader *leader, struct fx *fx, uint64_t now_us);
 uint64_t zab_leader_wake_us(const struct zab_leader *leader);

@@ -1,5 +1,5 @@
-/* SASL between servers. The server under test, server 2, is the only voter and therefore leads. The
- * tests act as the observers 1 and 3, and as the driver's Kerberos library. */
+/* SASL between servers. The server under test, server 2, leads, in most tests as the only voter.
+ * The tests act as the servers 1 and 3, and as the driver's Kerberos library. */
 #include "base/codec/kerberos_message.h"
 #include "protocol/help_server.h"
 #include "protocol/server/server_gate.h"
@@ -17,6 +17,9 @@
     "dataDir=/d\nclientPort=2181\ntickTime=1000\ninitLimit=10\nsyncLimit=5\nmyid=2\n"          \
     "standaloneEnabled=false\nterrarium.maxLearners=4\nserver.1=One.test:2888:3888:observer\n" \
     "server.2=two.test:2888:3888\nserver.3=three.test:2888:3888:observer\n"
+#define TWO_VOTERS                                                                    \
+    "dataDir=/d\nclientPort=2181\ntickTime=1000\ninitLimit=10\nsyncLimit=5\nmyid=2\n" \
+    "server.2=two.test:2888:3888\nserver.3=three.test:2888:3888\n"
 #define ENABLED  "quorum.auth.enableSasl=true\n"
 #define REQUIRED ENABLED "quorum.auth.learnerRequireSasl=true\nquorum.auth.serverRequireSasl=true\n"
 #define DIGEST                                                                          \
@@ -70,10 +73,16 @@ static void wait_us(uint64_t duration_us)
     step((struct input){.kind = IN_WAKE});
 }
 
-static void start(const char *config)
+static struct server_view view(void)
 {
-    struct server_view view;
+    struct server_view now;
 
+    server_get_view(server.self, &now);
+    return now;
+}
+
+static void boot(const char *config)
+{
     served_open(&server);
     bytes_init(&unread, &server.heap.mem);
     bytes_init(&out, &server.heap.mem);
@@ -82,8 +91,12 @@ static void start(const char *config)
     reported = REASON_NONE;
     served_start(&server, config);
     served_run(&server, 1000000);
-    server_get_view(server.self, &view);
-    ck_assert(view.serving && view.role == ROLE_LEADING);
+}
+
+static void start(const char *config)
+{
+    boot(config);
+    ck_assert(view().serving && view().role == ROLE_LEADING);
 }
 
 static void finish(void)
@@ -223,6 +236,50 @@ START_TEST(test_a_learner_is_served_after_its_login_however_the_bytes_arrive)
     ck_assert_int_eq(take_auth().status, WIRE_AUTH_SUCCESS);
     expect_leaderinfo();
     ck_assert_uint_eq(unread.len, 0);
+    finish();
+}
+END_TEST
+
+/* Server 3 votes for the server, and then needs `login_us` to log in on its quorum port. */
+static void elect_with_a_slow_login(uint64_t login_us)
+{
+    boot(TWO_VOTERS REQUIRED DIGEST);
+    open_from(OTHER, ELECTION_PORT, "10.0.0.3:1");
+    put_hello(3);
+    ck_assert_int_eq(log_in(OTHER, "right"), WIRE_AUTH_SUCCESS);
+    wire_vote_put(&out, &(struct wire_vote){.form = VOTE_FULL,
+                                            .state = VOTE_LOOKING,
+                                            .version = 2,
+                                            .leader = 2,
+                                            .peer_epoch = 1,
+                                            .election_epoch = 1});
+    say(OTHER);
+    served_run(&server, 300000);
+    ck_assert_int_eq(view().role, ROLE_LEADING);
+
+    open_from(PEER, QUORUM_PORT, "10.0.0.3:2");
+    begin_login(PEER, "right");
+    served_run(&server, login_us);
+    bytes_clear(&server.sent);
+    say(PEER);
+    ck_assert_int_eq(take_auth().status, WIRE_AUTH_SUCCESS);
+}
+
+/* The logins end at every phase of the leader's periodic test for a quorum. */
+START_TEST(test_a_new_leader_awaits_the_first_packet_after_a_login)
+{
+    elect_with_a_slow_login(500000 + 100000 * (uint64_t)_i);
+    served_run(&server, 200000);
+    ck_assert_int_eq(view().role, ROLE_LEADING);
+    finish();
+}
+END_TEST
+
+START_TEST(test_a_new_leader_gives_up_if_nothing_follows_a_login)
+{
+    elect_with_a_slow_login(2000000);
+    served_run(&server, 600000);
+    ck_assert_int_ne(view().role, ROLE_LEADING);
     finish();
 }
 END_TEST
@@ -638,6 +695,8 @@ Suite *suite_server_gate(void)
 
     tcase_add_loop_test(tcase, test_a_learner_is_served_after_its_login_however_the_bytes_arrive, 0,
                         2);
+    tcase_add_loop_test(tcase, test_a_new_leader_awaits_the_first_packet_after_a_login, 0, 12);
+    tcase_add_test(tcase, test_a_new_leader_gives_up_if_nothing_follows_a_login);
     tcase_add_loop_test(tcase, test_a_peer_without_login_replaces_no_connection, 0, 4);
     tcase_add_loop_test(tcase, test_a_nudge_without_login_is_answered_only_if_none_is_required, 0,
                         2);
