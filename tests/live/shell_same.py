@@ -280,6 +280,16 @@ def normal(lines):
     return result
 
 
+def reconnect_in_order(lines):
+    """At `connect`, Apache's shell prints the events of the old and of the new session in two threads, in any order."""
+    events = [line for state in ("Closed", "SyncConnected")
+              for line in ("", "WATCHER::", "", "WatchedEvent state:%s type:None path:null" % state)]
+    for at in range(len(lines)):
+        if sorted(lines[at:at + len(events)]) == sorted(events):
+            return lines[:at] + events + lines[at + len(events):]
+    return lines
+
+
 def session(command, port):
     """Standard output, standard error and exit code of the whole script."""
     shell = console.Shell(command + ["-server", "127.0.0.1:%d" % port])
@@ -298,7 +308,8 @@ def session(command, port):
     # At `quit`, Apache's shell may exit before or while it prints the last event. The event of `close` is compared instead.
     while shell.out[-1] in ("", "WATCHER::") or shell.out[-1].startswith("WatchedEvent state:Closed"):
         shell.out.pop()
-    return normal(shell.out), normal(shell.err), code
+    out = normal(shell.out)
+    return reconnect_in_order(out) if command[0] == "java" else out, normal(shell.err), code
 
 
 def differences(one, other):
