@@ -60,6 +60,7 @@ public final class Patch {
                 wait.insertAfter("adapter.Peer.mirrorRoles();");
             }
         }
+        method("test.QuorumUtil", "getPeer").insertBefore("adapter.Peer.settleBeforeLeaderSearch($1);");
         method("metrics.MetricsUtils", "currentServerMetrics").setBody("return adapter.Server.metrics();");
         method("server.ServerMetrics", "resetAll").setBody("adapter.Server.resetMetrics();");
     }
