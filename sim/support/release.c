@@ -9,7 +9,7 @@
 #define KEYWORD "release"
 
 const char *const release_names[] = {
-    "0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", RELEASE_CURRENT, NULL,
+    "0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", RELEASE_CURRENT, NULL,
 };
 
 const char *release_find(struct span word)

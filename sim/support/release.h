@@ -7,8 +7,8 @@
 
 #include "base/bytes.h"
 
-#define RELEASE_CURRENT "0.8"
-#define RELEASE_LIST    "0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7 or " RELEASE_CURRENT /* for messages */
+#define RELEASE_CURRENT "0.9"
+#define RELEASE_LIST    "0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8 or " RELEASE_CURRENT /* for messages */
 
 /* Oldest first, and ended by NULL. */
 extern const char *const release_names[];

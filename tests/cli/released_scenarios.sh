@@ -89,6 +89,7 @@ case $release in
 0.4) check_release e2e69bf3 9b56c942 ;;
 0.5) check_release 9b56c942 d97d4cfa ;;
 0.6) check_release d97d4cfa 31ca6d44 ;;
-0.7) check_release 31ca6d44 ;;
+0.7) check_release 31ca6d44 c23a5846 ;;
+0.8) check_release c23a5846 ;;
 *) fail 'unknown release' ;;
 esac

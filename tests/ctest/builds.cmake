@@ -8,7 +8,7 @@ terrarium_test(build.fuzz setup 250 COMMAND tests/runner/build.sh fuzz)
 terrarium_test(build.clang setup 100 COMMAND tests/runner/build.sh clang)
 
 # Oldest first. The gate tests an ensemble with the last one.
-set(releases a0d15da 86608249 a9c89745 e2e69bf3 9b56c942 d97d4cfa 31ca6d44)
+set(releases a0d15da 86608249 a9c89745 e2e69bf3 9b56c942 d97d4cfa 31ca6d44 c23a5846)
 foreach(commit ${releases})
   terrarium_test(build.release.${commit} setup 90 COMMAND tests/live/build_release.sh ${commit})
 endforeach()

@@ -179,7 +179,7 @@ def zookeeper():
     run(f'action.mark = {PYTHON} ctl.py {{hosts}} {{target}}\n', 'at 1s do mark leader\nwithin 5s expect present /s3',
         cluster='zookeeper')
     cache = os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache')
-    upgrade_ensemble(f'binary:{cache}/terrarium/releases/31ca6d44/terrarium', 50 if LONG else 2)
+    upgrade_ensemble(f'binary:{cache}/terrarium/releases/c23a5846/terrarium', 50 if LONG else 2)
 
 
 def from_apache():
