@@ -37,7 +37,7 @@ static const struct cli_option options[OPTIONS] = {
      "output, files, history and znodes; exit code 1 and a message make a finding\n"
      "(docs/simulate/properties.md)"},
     {"release", 0, "RELEASE",
-     "run as in release " RELEASE_LIST ": with its server\n"
+     "run as in a release from 0.1 to " RELEASE_CURRENT ": with its server\n"
      "defaults and its quirks, which are old rules for programs that can hide a failure;\n"
      "overrides the `release` line of a scenario file"},
     {"guest", 0, "WHAT",

@@ -8,9 +8,9 @@
 
 #define KEYWORD "release"
 
-const char *const release_names[] = {
-    "0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", RELEASE_CURRENT, NULL,
-};
+#define X(name, version, commit) name,
+const char *const release_names[] = {RELEASE_MAP(X) RELEASE_CURRENT, NULL};
+#undef X
 
 const char *release_find(struct span word)
 {

@@ -7,8 +7,22 @@
 
 #include "base/bytes.h"
 
+/* The earlier releases, oldest first: X(name, the version that it prints, its commit). This is the
+ * only list of them. The tests and the manual read its rows as text, so keep each on one line. */
+#define RELEASE_MAP(X)            \
+    X("0.1", "0.1.0", "a0d15da")  \
+    X("0.2", "0.1.0", "86608249") \
+    X("0.3", "0.3.0", "a9c89745") \
+    X("0.4", "0.4.0", "e2e69bf3") \
+    X("0.5", "0.5.0", "9b56c942") \
+    X("0.6", "0.6.0", "d97d4cfa") \
+    X("0.7", "0.7.0", "31ca6d44") \
+    X("0.8", "0.8.0", "c23a5846")
 #define RELEASE_CURRENT "0.9"
-#define RELEASE_LIST    "0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8 or " RELEASE_CURRENT /* for messages */
+
+/* All names, for messages. */
+#define RELEASE_LIST_ITEM(name, version, commit) name ", "
+#define RELEASE_LIST                             RELEASE_MAP(RELEASE_LIST_ITEM) "or " RELEASE_CURRENT
 
 /* Oldest first, and ended by NULL. */
 extern const char *const release_names[];

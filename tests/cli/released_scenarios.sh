@@ -78,18 +78,15 @@ check_release() { # COMMIT [NEXT-COMMIT]
     check_files
 }
 
-case $release in
-0.1)
-    unpack a0d15da
+# The commit of the release, and that of the next one if there is one.
+commits=$(sed -n 's/^ *X("\([0-9.]*\)", "[0-9.]*", "\([0-9a-f]*\)").*/\1 \2/p' sim/support/release.h |
+    grep -A 1 "^$release " | cut -d ' ' -f 2)
+[ -n "$commits" ] || fail 'unknown release'
+# shellcheck disable=SC2086 # one or two words
+if [ "$release" = 0.1 ]; then
+    unpack $commits
     check_corrections --release 0.1
     check_files --release 0.1
-    ;;
-0.2) check_release 86608249 a9c89745 ;;
-0.3) check_release a9c89745 e2e69bf3 ;;
-0.4) check_release e2e69bf3 9b56c942 ;;
-0.5) check_release 9b56c942 d97d4cfa ;;
-0.6) check_release d97d4cfa 31ca6d44 ;;
-0.7) check_release 31ca6d44 c23a5846 ;;
-0.8) check_release c23a5846 ;;
-*) fail 'unknown release' ;;
-esac
+else
+    check_release $commits
+fi

@@ -7,8 +7,14 @@ terrarium_test(build.valgrind setup 200 COMMAND tests/runner/build.sh valgrind)
 terrarium_test(build.fuzz setup 250 COMMAND tests/runner/build.sh fuzz)
 terrarium_test(build.clang setup 100 COMMAND tests/runner/build.sh clang)
 
-# Oldest first. The gate tests an ensemble with the last one.
-set(releases a0d15da 86608249 a9c89745 e2e69bf3 9b56c942 d97d4cfa 31ca6d44 c23a5846)
+# The names of the earlier releases, and their commits in `releases`, oldest first. The gate tests an ensemble with the last one.
+set(table ${CMAKE_SOURCE_DIR}/sim/support/release.h)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${table})
+file(READ ${table} rows)
+string(REGEX MATCHALL "X\\(\"[0-9.]+\", \"[0-9.]+\", \"[0-9a-f]+" rows "${rows}")
+list(TRANSFORM rows REPLACE "^X..([0-9.]+).*" "\\1" OUTPUT_VARIABLE release_names)
+list(TRANSFORM rows REPLACE ".*\"" "" OUTPUT_VARIABLE releases)
+list(GET releases -1 previous)
 foreach(commit ${releases})
   terrarium_test(build.release.${commit} setup 90 COMMAND tests/live/build_release.sh ${commit})
 endforeach()

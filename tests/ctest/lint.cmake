@@ -19,7 +19,6 @@ terrarium_test(lint.mypy lint 20 COMMAND tools/lint types)
 terrarium_test(lint.flake8 lint 2 COMMAND tools/lint python)
 terrarium_test(lint.java lint 8 COMMAND tools/lint java)
 # The gate analyses only the C files, and the examples on third-party libraries, that have changed since the last release.
-list(GET releases -1 previous)
 terrarium_test(lint.go lint 40 COMMAND tools/lint go ${previous})
 terrarium_test(lint.rust lint 20 LOCK cargo COMMAND tools/lint rust ${previous})
 terrarium_test(lint.go.all libraries 100 COMMAND tools/lint go)

@@ -64,7 +64,6 @@ terrarium_test(timing.lagging.observer timing 250 ALONE COMMAND ${lagging} --obs
 terrarium_test(timing.lagging.follower timing 250 ALONE COMMAND ${lagging} --calm 15 --rounds 3)
 server_test(live.lagging.tls apache 15 lagging.py ${program} --behind 100 --tls)
 server_test(live.lagging.apache apache 20 lagging.py ${program} --behind 100 --learner apache)
-list(GET releases -1 previous)
 terrarium_test(live.lagging.previous shipped 15 SERVERS NEEDS build.release.${previous}
                COMMAND sh -c "${python} tests/live/lagging.py ${program} --behind 100 --learner $(tests/live/build_release.sh ${previous})")
 terrarium_test(timing.backup timing 20 ALONE NEEDS fetch.apache.3.9
@@ -135,7 +134,6 @@ set(needs build.shipped)
 set(variables TERRARIUM=build-shipped/terrarium)
 server_test(shipped.history shipped 16 history.py)
 set(variables "")
-list(GET releases -1 previous)
 foreach(commit ${releases})
   set(needs build.release.${commit})
   if(commit STREQUAL previous)

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """Tests the actions of an operator. usage: actions.py PROGRAM [CHECK...]"""
-import os
 import re
 from pathlib import Path
 
 from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, objects, printed, sim
+from support import releases
 from support.checks import check, expect, expect_text
 
 IDLE = 'node = sh -c "echo up; exec sleep 9999"\n'
@@ -178,8 +178,7 @@ def zookeeper():
                               'zk.start()\nzk.create("/" + sys.argv[2])\n')
     run(f'action.mark = {PYTHON} ctl.py {{hosts}} {{target}}\n', 'at 1s do mark leader\nwithin 5s expect present /s3',
         cluster='zookeeper')
-    cache = os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache')
-    upgrade_ensemble(f'binary:{cache}/terrarium/releases/c23a5846/terrarium', 50 if LONG else 2)
+    upgrade_ensemble(f'binary:{releases.program_of(releases.PREVIOUS)}', 50 if LONG else 2)
 
 
 def from_apache():

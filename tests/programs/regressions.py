@@ -9,12 +9,11 @@ import subprocess
 from pathlib import Path
 
 from harness import HERE, PROGRAM, PYTHON, execute, main, objects, sim
+from support import releases
 from support.checks import check, expect, expect_text
 
 SERVICE = f'{PYTHON} -IS {HERE}/clients/service.py'
-BUILT = Path(os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache', 'terrarium/releases')
-RELEASES = {'0.5': BUILT / '9b56c942/terrarium', '0.6': BUILT / 'd97d4cfa/terrarium',
-            '0.7': BUILT / '31ca6d44/terrarium', '0.8': BUILT / 'c23a5846/terrarium'}
+RELEASES = {name: releases.program_of(name) for name in releases.since('0.5')}
 # It fails with about one seed in three.
 UNLUCKY = ('[ $(od -An -N1 -tu1 /dev/urandom) -lt 85 ] && [ -e $1/a ] && echo BUG\n'
            ': >$1/a; echo up >/dev/udp/n2/9; echo up >/dev/udp/n1/9; sleep 999\n')

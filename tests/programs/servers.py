@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 from harness import HERE, JAVA, LONG, PYTHON, execute, main, objects, sim
+from support import releases
 from support.checks import ROOT, check, expect, expect_text
 
 BINARY = ('--program', 'servers=binary')
@@ -160,8 +161,7 @@ def worse(scenario, driver, timeout_ms, *words, code):
 
 def against_release():
     """The comparison finds the two regressions of release 0.3."""
-    cache = os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache')
-    old, clients = ('--program', f'servers=binary:{cache}/terrarium/releases/a9c89745/terrarium'), drivers()
+    old, clients = ('--program', f'servers=binary:{releases.program_of("0.3")}'), drivers()
     found = worse('idle_watcher', clients['kazoo'], 30000, *old, code=1)
     check(('late', 'watch event for /b') in found, f'no late event in {found}')
     found = worse('slow_write', clients['c'], 12000, *old, code=1)
