@@ -1,8 +1,9 @@
 /* quirks.h - the behaviour of earlier releases that the simulator keeps for their scenario files.
  *
- * A saved finding depends on the schedule that its seed gave to unmodified programs. When a release
- * changes that schedule, the old behaviour becomes a quirk, and a file whose `release` line names
- * an earlier release still gets it. Code asks for a quirk by name, and never compares releases. */
+ * A file whose `release` line names such a release still gets the old behaviour. Code asks for a
+ * quirk by name, and never compares releases. Each quirk keeps a known error for ever, and nearby
+ * worlds usually keep a saved finding failing without it. So read "Changing the simulator" in
+ * CONTRIBUTING.md before you add one. */
 #ifndef SIM_SUPPORT_QUIRKS_H
 #define SIM_SUPPORT_QUIRKS_H
 
