@@ -79,6 +79,9 @@ struct input {
         struct {
             uint32_t listener;
             enum err err;
+            /* Only with tell_handshakes: the listener was bound before, and a connection to it that
+             * is not usable yet has sent more of its handshake. */
+            bool handshake;
         } listening;
         struct {
             uint32_t conn;
@@ -130,7 +133,8 @@ struct input {
  * delivered only on failure. */
 enum fx_kind {
     /* listener (> 0), bytes "host:port". Several addresses may be separated by |: those that
-     * this machine has are bound, or none if a port is in use. Result: one IN_LISTENING. */
+     * this machine has are bound, or none if a port is in use. Result: one IN_LISTENING,
+     * and further ones with tell_handshakes. */
     FX_LISTEN = 1,
     FX_UNLISTEN, /* listener; its accepted connections stay */
     /* conn, bytes "host:port" (resolved at each dial), limit_us. Result: IN_OPENED or IN_CLOSED. */
@@ -153,6 +157,11 @@ enum fx_kind {
     FX_HALT,     /* code, bytes = reason; the process gets no further input */
 };
 
+/* An FX_SEND with this `tell_drained` sends nothing by itself. Such effects may stand directly
+ * before a barrier. While that barrier waits, the driver sends their bytes after each `every_us`,
+ * at most `times` times. It may also send them less often. */
+#define SEND_KEEPALIVE 3u
+
 struct effect {
     enum fx_kind kind;
     union {
@@ -163,11 +172,12 @@ struct effect {
     union {
         uint64_t a;
         /* 1: IN_DRAINED follows as soon as the driver has nothing queued for the connection.
-         * 2: it follows at once. */
+         * 2: it follows at once. SEND_KEEPALIVE: see there. */
         uint64_t tell_drained;
-        uint64_t abort;    /* 0: send queued data, then close; 1: reset the connection */
-        uint64_t stop;     /* 1: stop reading; 0: resume */
-        uint64_t limit_us; /* dial timeout, from when the host is resolved; 0: none */
+        uint64_t tell_handshakes; /* 1: see listening.handshake */
+        uint64_t abort;           /* 0: send queued data, then close; 1: reset the connection */
+        uint64_t stop;            /* 1: stop reading; 0: resume */
+        uint64_t limit_us;        /* dial timeout, from when the host is resolved; 0: none */
         uint64_t offset, size;
         uint64_t no_barrier; /* 1: see fx_rewrite */
         uint64_t code;       /* exit code */
@@ -175,9 +185,11 @@ struct effect {
     union {
         uint64_t b;
         uint64_t tag;
+        uint64_t every_us; /* of a SEND_KEEPALIVE */
     };
     union {
         uint64_t c;
+        uint64_t times; /* of a SEND_KEEPALIVE */
         uint64_t length;
         uint64_t keep_free; /* fail with ERR_NO_SPACE rather than leave less on the disk */
     };

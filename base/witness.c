@@ -230,6 +230,7 @@ static void read_rest(struct reader *reader, struct input *in)
     case IN_LISTENING:
         in->listening.listener = reader_u32(reader);
         in->listening.err = read_err(reader);
+        in->listening.handshake = false; /* a witnessed server is not told of any */
         return;
     case IN_OPENED:
         in->opened.conn = reader_u32(reader);

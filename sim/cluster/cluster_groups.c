@@ -90,7 +90,8 @@ bool groups_name_is_taken(const struct guest *guest, const char *name)
     static const char *const words[] = {
         "node", "nodes", "client",  "servers", "leader", "holder", "zookeeper", "honest", "name",
         "id",   "data",  "address", "peers",   "hosts",  "config", "here",      NULL};
-    bool taken = false;
+    const struct scn_verb *fault = scn_verb_find(span_text(name));
+    bool taken = fault != NULL && !fault->yields_name;
 
     for (const char *const *word = words; *word != NULL; word++) {
         taken = taken || strcmp(name, *word) == 0;
@@ -98,7 +99,6 @@ bool groups_name_is_taken(const struct guest *guest, const char *name)
     for (uint32_t i = 0; i < scn_role_word_count; i++) {
         taken = taken || strcmp(name, scn_role_words[i].name) == 0;
     }
-    taken = taken || scn_verb_find(span_text(name)) != NULL;
     /* Groups may be older than the verbs of the operator. */
     for (uint32_t i = 0; i < guest->verb_count; i++) {
         taken = taken || (strcmp(name, guest->verbs[i].name) == 0 &&

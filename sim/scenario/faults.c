@@ -173,6 +173,15 @@ static const struct guest_param verb_lookup[] = {
                          .flags = GUEST_KEYED,
                          .help = "number of unreachable addresses before the correct one"},
 };
+static const struct guest_param verb_proxy[] = {
+    {.name = "silent",
+     .kind = GUEST_FLAG,
+     .flags = GUEST_OPTIONAL,
+     .help = "keep the connection open if the target does not answer"},
+};
+static const struct guest_param verb_handshake[] = {
+    {.name = "COUNT", .kind = GUEST_NUMBER, .help = "further round trips, such as 2 for TLS 1.2"},
+};
 static const struct guest_param verb_starve[] = {
     [SCN_STARVE_NTH] =
         {.name = "nth",
@@ -356,6 +365,30 @@ const struct scn_verb scn_verbs[] = {
      .wider_kinds = {"names"},
      .not_live = LIVE_NETWORK,
      .help = "give the machine of {1} a new address, which breaks its connections"},
+    {.name = "proxy",
+     .fault = SCN_PROXY,
+     .area = SCN_AREA_NETWORK,
+     .scope = SCN_SCOPE_LINK,
+     .can_end = true,
+     .yields_name = true,
+     PARAMS(verb_proxy),
+     .impacts = IMPACT(PROXIED),
+     .wider_kinds = {"tunnels"},
+     .not_live = LIVE_NETWORK,
+     .help = "lead new connections from {1} {->} {2} through a proxy, which accepts them, and[ "
+             "closes them{!silent}][ stays silent{silent}] if the target does not answer"},
+    {.name = "handshake",
+     .fault = SCN_HANDSHAKE,
+     .area = SCN_AREA_NETWORK,
+     .scope = SCN_SCOPE_LINK,
+     .can_end = true,
+     .yields_name = true,
+     PARAMS(verb_handshake),
+     .impacts = IMPACT(HANDSHAKE),
+     .wider_kinds = {"tunnels"},
+     .not_live = LIVE_NETWORK,
+     .help = "make new connections from {1} {->} {2} need {COUNT} more round trips before their "
+             "first byte"},
     {.name = "crash",
      .fault = SCN_CRASH,
      .area = SCN_AREA_PROCESS,

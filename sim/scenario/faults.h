@@ -28,6 +28,8 @@ enum scn_fault {
     SCN_REROUTE,
     SCN_LOOKUP,
     SCN_MOVE,
+    SCN_PROXY,
+    SCN_HANDSHAKE,
     SCN_CRASH,
     SCN_START,
     SCN_RESTART,
@@ -94,6 +96,8 @@ struct scn_verb {
     bool can_end;       /* takes `for TIME` */
     bool needs_down;    /* has no effect on a running process */
     bool destroys_data; /* can lose data that an fsync has confirmed */
+    /* An earlier release let users give this name to a server, a role or a verb, so theirs wins. */
+    bool yields_name;
     const struct guest_param *params;
     uint32_t param_count;
     uint64_t impacts; /* it has tested nothing until one of these occurs (sim/world/impact.h) */

@@ -236,12 +236,20 @@ static bool guest_begins(const struct scn_parse *parse)
     return span_is(token->text, "honest");
 }
 
+/* The fault that the next token names; NULL if it names none. */
+static const struct scn_verb *fault_named(const struct scn_parse *parse)
+{
+    const struct scn_verb *verb = scn_verb_find(scn_peek(parse)->text);
+
+    return verb != NULL && verb->yields_name && guest_begins(parse) ? NULL : verb;
+}
+
 bool scn_action_begins(const struct scn_parse *parse)
 {
     const struct scn_token *token = scn_peek(parse);
     uint32_t name = scn_name_find(parse->scenario, token->text);
 
-    if (scn_verb_find(token->text) != NULL) {
+    if (fault_named(parse) != NULL) {
         return true;
     }
     return name == SCN_NONE ? !scn_name_shape(token->text) && guest_begins(parse)
@@ -254,7 +262,7 @@ bool scn_parse_action(struct scn_parse *parse, struct scn_action *action)
 
     *action = (struct scn_action){.as = SCN_NONE};
     if (token != NULL && token->kind == SCN_WORD) {
-        action->fault = scn_verb_find(token->text);
+        action->fault = fault_named(parse);
     }
     if (action->fault != NULL) {
         return fault_parse(parse, action);

@@ -118,6 +118,7 @@ static void check_fault(struct scn_parse *parse, const struct scn_action *action
         check_latency(parse, &args[SCN_STALL_TIME]);
         return;
     case SCN_NARROW:
+    case SCN_HANDSHAKE:
         check_count(parse, &args[0], 1);
         return;
     case SCN_DRIFT:

@@ -15,7 +15,8 @@ static bool arrive_blocked(struct sim *sim, struct sim_conn *conn, uint32_t side
     uint32_t from = conn->ends[side].process;
     uint32_t to = conn->ends[1 - side].process;
 
-    if (head->mark == SEGMENT_SYN || head->mark == SEGMENT_ACCEPT || head->mark == SEGMENT_GONE) {
+    if (head->mark == SEGMENT_SYN || head->mark == SEGMENT_ACCEPT || head->mark == SEGMENT_GONE ||
+        conn->stranded) {
         return false;
     }
     sim_impact_if(sim, sim_pair_at(sim, from, to)->link.cut, SIM_IMPACT_BLOCKED, from, to);
@@ -239,6 +240,9 @@ static void arrive_mark(struct sim *sim, struct sim_conn *conn, uint32_t side,
         return;
     case SEGMENT_OPEN:
         ENSURE(side == 1);
+        if (conn->stranded) {
+            sim_proxy_opens(sim, conn);
+        }
         sim_stream_opened(sim, conn, 0);
         return;
     case SEGMENT_REFUSED:

@@ -15,6 +15,7 @@ static void effect_wait(struct sim *sim, struct sim_process *p, struct fx *fx, u
     fx_init(fx, sim->mem);
     p->rest = rest;
     p->rest_from = next;
+    p->barriers++;
 }
 
 const struct effect *sim_waiting_effect(const struct sim *sim, uint32_t process, uint32_t nth)
@@ -40,12 +41,52 @@ static bool effect_exceeds_memory(const struct sim *sim, struct sim_process *p)
     return bytes > sim->options.process_bytes || bytes > p->mem->limit_bytes;
 }
 
+static void effect_keep_alive(struct sim *sim, const struct sim_process *p,
+                              const struct effect *effect)
+{
+    struct sim_scheduled *scheduled =
+        sim_scheduled_make(sim, SCHEDULED_KEEPALIVE, p->index, effect->bytes);
+
+    scheduled->id = effect->conn;
+    scheduled->tag = p->barriers + 1;
+    scheduled->every_us = effect->every_us;
+    scheduled->times = effect->times;
+    sim_scheduled_send(sim, scheduled, sim->now_us + effect->every_us);
+}
+
+void sim_keepalive_due(struct sim *sim, struct sim_process *p, struct sim_scheduled *scheduled)
+{
+    struct sim_conn *conn;
+    uint32_t side;
+
+    if (!p->barrier || p->barriers != scheduled->tag || scheduled->times == 0 ||
+        sim_end_find(sim, p, scheduled->id, &conn, &side) == NULL) {
+        sim_scheduled_drop(sim, scheduled);
+        return;
+    }
+    scheduled->times--;
+    sim_scheduled_send(sim, scheduled, sim->now_us + scheduled->every_us);
+    if (p->paused) {
+        return;
+    }
+    sim->current = p; /* a crash by a tap waits for the end of the send, as in a step */
+    sim_flow_send(sim, conn, side, span_make(scheduled->bytes, scheduled->len));
+    sim->current = NULL;
+    if (p->pending_crash != 0) {
+        sim_schedule_crash(sim, p, (enum sim_crash_kind)(p->pending_crash - 1));
+    }
+}
+
 static void effect_send(struct sim *sim, struct sim_process *p, const struct effect *effect)
 {
     struct sim_conn *conn;
     uint32_t side;
 
     if (sim_end_find(sim, p, effect->conn, &conn, &side) == NULL) {
+        return;
+    }
+    if (__builtin_expect(effect->tell_drained == SEND_KEEPALIVE, 0)) {
+        effect_keep_alive(sim, p, effect);
         return;
     }
     if (effect->bytes.len > 0) {

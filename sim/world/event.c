@@ -180,10 +180,12 @@ static void scheduled_give(struct sim *sim, struct sim_process *p, struct sim_sc
     struct span span = span_make(scheduled->bytes, scheduled->len);
     struct input in;
 
-    if (scheduled->kind == SCHEDULED_LISTENING) {
-        in.kind = IN_LISTENING;
-        in.listening.listener = scheduled->id;
-        in.listening.err = scheduled->err;
+    if (scheduled->kind == SCHEDULED_HANDSHAKE) {
+        in = (struct input){.kind = IN_LISTENING,
+                            .listening = {.listener = scheduled->id, .handshake = true}};
+    } else if (scheduled->kind == SCHEDULED_LISTENING) {
+        in = (struct input){.kind = IN_LISTENING,
+                            .listening = {.listener = scheduled->id, .err = scheduled->err}};
         for (uint32_t i = 0; i < p->listener_count; i++) {
             p->listeners[i].told = p->listeners[i].told || p->listeners[i].id == scheduled->id;
         }
@@ -256,6 +258,10 @@ void sim_scheduled_due(struct sim *sim, struct sim_scheduled *scheduled)
     }
     if (!p->up || (scheduled->kind != SCHEDULED_POST && scheduled->incarnation != p->incarnation)) {
         sim_scheduled_drop(sim, scheduled);
+        return;
+    }
+    if (scheduled->kind == SCHEDULED_KEEPALIVE) {
+        sim_keepalive_due(sim, p, scheduled);
         return;
     }
     if (!sim_takes_input(p) && scheduled->kind != SCHEDULED_REPLACED) {

@@ -24,6 +24,20 @@ bool sim_is_crash_deferred(const struct sim *sim, uint32_t process);
 /* True between sim_reroute and its end. */
 bool sim_is_rerouted(const struct sim *sim, uint32_t from, uint32_t to);
 
+/* ---- what lies between a dial and the first byte ---- */
+enum sim_proxy {
+    SIM_PROXY_NONE,
+    SIM_PROXY_CLOSES, /* it accepts every connection, and closes it if the target does not answer */
+    SIM_PROXY_SILENT, /* it then keeps the connection open */
+};
+struct sim_dial_path {
+    enum sim_proxy proxy;
+    uint32_t round_trips; /* after that of TCP, as for TLS */
+};
+/* The path of the connections that `from` dials to `to`. */
+struct sim_dial_path sim_get_dial_path(const struct sim *sim, uint32_t from, uint32_t to);
+void sim_set_dial_path(struct sim *sim, uint32_t from, uint32_t to, struct sim_dial_path path);
+
 /* The arrival of the last segment that a link has lost, delayed or reset at random. */
 uint64_t sim_mishap_us(const struct sim *sim, uint32_t from, uint32_t to);
 /* What a link has taken while it was narrow, and when it will have carried all of that. */

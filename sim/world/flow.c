@@ -478,6 +478,9 @@ void sim_flow_send(struct sim *sim, struct sim_conn *conn, uint32_t side, struct
     if (conn->ends[side].vanished) { /* its host knows of the break, the process not yet */
         return;
     }
+    if (conn->stranded) {
+        return;
+    }
     flow_reserve(sim, flow, bytes.len);
     ENSURE(flow->sent - flow->start + bytes.len <= flow->room);
     memcpy(sim_flow_byte(flow, flow->sent), bytes.at, bytes.len);

@@ -23,6 +23,8 @@
     X(REROUTED, "no new connection was redirected")                                \
     X(LOOKED_UP, "the name was not looked up")                                     \
     X(MISDIALED, "no process dialed the old address")                              \
+    X(PROXIED, "the proxy had to answer no connection attempt by itself")          \
+    X(HANDSHAKE, "no new connection began a handshake")                            \
     X(HEALED, "no link had a fault")                                               \
     X(KILLED, "no running process was stopped") /* from here on: at one process */ \
     X(POWERED_OFF, "no running process lost power")                                \

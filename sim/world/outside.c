@@ -285,7 +285,7 @@ static bool judge_effect(struct sim *sim, struct sim_process *p, const struct ef
 {
     switch (effect->kind) {
     case FX_SEND:
-        return judge_send(sim, p, effect, bytes);
+        return effect->tell_drained == SEND_KEEPALIVE || judge_send(sim, p, effect, bytes);
     case FX_TRACE:
         return sim_allow(sim, p, SIM_AT_TRACE, effect);
     case FX_ANSWER:

@@ -130,6 +130,8 @@ static struct sim_conn *conn_make(struct sim *sim)
     conn->live = true;
     conn->severed = false;
     conn->accepted = false;
+    conn->stranded = false;
+    conn->round_trips = 0;
     return conn;
 }
 
@@ -196,7 +198,8 @@ static uint32_t stream_port(struct span address, struct span *host)
     return (uint32_t)port;
 }
 
-static enum err stream_listen_at(struct sim_process *p, uint32_t id, struct span address)
+static enum err stream_listen_at(struct sim_process *p, const struct effect *effect,
+                                 struct span address)
 {
     struct span host;
     uint32_t port = stream_port(address, &host);
@@ -212,7 +215,8 @@ static enum err stream_listen_at(struct sim_process *p, uint32_t id, struct span
     if (p->listener_count == SIM_LISTENERS_MAX) {
         return ERR_RANGE;
     }
-    p->listeners[p->listener_count++] = (struct sim_listener){.id = id, .port = port};
+    p->listeners[p->listener_count++] = (struct sim_listener){
+        .id = effect->listener, .port = port, .tell_handshakes = effect->tell_handshakes == 1};
     return ERR_OK;
 }
 
@@ -239,7 +243,7 @@ void sim_stream_listen(struct sim *sim, struct sim_process *p, const struct effe
         size_t len = bar == NULL ? rest.len : (size_t)(bar - rest.at);
         size_t used = bar == NULL ? len : len + 1;
 
-        scheduled->err = stream_listen_at(p, effect->listener, span_make(rest.at, len));
+        scheduled->err = stream_listen_at(p, effect, span_make(rest.at, len));
         rest = span_make(rest.at + used, rest.len - used);
     } while (scheduled->err == ERR_OK && rest.len > 0);
     if (scheduled->err != ERR_OK) {
@@ -295,11 +299,12 @@ static void stream_connect(struct sim *sim, struct sim_conn *conn, struct sim_pr
     conn->dial_us = route.from_us;
     if (!route.found) {
         sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, route.from_us);
-    } else if (route.lost && p->program != NULL) {
-        return; /* no SYN gets a response, so the dial runs into its limit */
     } else if (route.lost || (route.from_us == sim->now_us && p->program == NULL &&
                               stream_cut(sim, p->index, target))) {
-        sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, route.from_us + conn->limit_us);
+        /* No SYN gets a response. The dial of a program runs into its own limit. */
+        if (!sim_proxy_answers(sim, conn, route.from_us + SIM_DIAL_US) && p->program == NULL) {
+            sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, route.from_us + conn->limit_us);
+        }
     } else {
         sim_flow_mark(sim, conn, 0, SEGMENT_SYN,
                       route.from_us + sim_link_delay(sim, p->index, target, DRAW_SYN));
@@ -328,6 +333,9 @@ void sim_stream_late(struct sim *sim, struct sim_process *p, uint32_t number, ui
     }
     if (end == NULL || end->usable || conn->dial_us != dial_us) {
         return;
+    }
+    if (conn->round_trips > 0 && !end->tcp.used) {
+        return; /* as in the driver for real sockets, the limit covers only TCP's own handshake */
     }
     if (conn->ends[1].open) {
         sim_flow_mark(sim, conn, 0, SEGMENT_RESET,
@@ -391,6 +399,9 @@ void sim_stream_dial(struct sim *sim, struct sim_process *p, const struct effect
 
 static void stream_lose_syn(struct sim *sim, struct sim_conn *conn)
 {
+    if (sim_proxy_answers(sim, conn, conn->dial_us + SIM_DIAL_US)) {
+        return;
+    }
     if (conn->ends[0].tcp.used) {
         sim_tcp_retry_dial(sim, conn, 0);
         return;
@@ -404,8 +415,7 @@ bool sim_stream_syn(struct sim *sim, struct sim_conn *conn)
     uint32_t from = conn->ends[0].process;
     struct sim_process *p = sim->processes[conn->ends[1].process];
     uint64_t back_us;
-    uint32_t listener = 0;
-    bool told = false;
+    const struct sim_listener *listener = NULL;
 
     ENSURE(!conn->accepted);
     if (stream_cut(sim, from, p->index) || p->power_off) {
@@ -415,28 +425,32 @@ bool sim_stream_syn(struct sim *sim, struct sim_conn *conn)
     back_us = sim->now_us + sim_link_delay(sim, p->index, from, DRAW_ACCEPT);
     for (uint32_t i = 0; p->up && i < p->listener_count; i++) {
         if (p->listeners[i].port == conn->port) {
-            listener = p->listeners[i].id;
-            told = p->listeners[i].told;
+            listener = &p->listeners[i];
         }
     }
-    if (listener == 0) {
-        sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, back_us);
-        sim_flow_clear(&conn->flows[0]);
+    if (listener == NULL) {
+        if (!sim_proxy_answers(sim, conn, back_us)) {
+            sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, back_us);
+            sim_flow_clear(&conn->flows[0]);
+        }
         return false;
     }
     if (p->program != NULL && sim_tcp_backlog_room(p, conn) <= 0) {
         stream_lose_syn(sim, conn);
         return false;
     }
-    conn->ends[1].listener = listener;
+    if (sim_handshake_continues(sim, conn, listener, back_us)) {
+        return false;
+    }
+    conn->ends[1].listener = listener->id;
     end_open(sim, conn, 1, p, CONN_ACCEPTED + p->next_accepted++);
     conn->accepted = true;
     sim_flow_segment(&conn->flows[0], 0)->mark = SEGMENT_ACCEPT;
     sim_flow_mark(sim, conn, 1, SEGMENT_OPEN, back_us);
-    if (!told) {
+    if (!listener->told) {
         sim_flow_arm(sim, conn, 0); /* IN_LISTENING is due at this instant, and comes first */
     }
-    return told;
+    return listener->told;
 }
 
 static void stream_tell(struct sim *sim, enum sim_at at, const struct sim_conn *conn, uint32_t side)

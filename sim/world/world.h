@@ -51,14 +51,16 @@ enum scheduled_kind {
     SCHEDULED_CALL,
     SCHEDULED_BOOT,
     SCHEDULED_LISTENING,
+    SCHEDULED_HANDSHAKE, /* tell a listener's process that one has made progress */
     SCHEDULED_ASK,
     SCHEDULED_POST,
     SCHEDULED_DONE,
     SCHEDULED_DATA,
     SCHEDULED_DRAINED,
-    SCHEDULED_REPLACED, /* a replace that became durable during a pause */
-    SCHEDULED_OFFER,    /* offer bytes again that were not taken */
-    SCHEDULED_LATE,     /* a dial, or a program's connection, has timed out */
+    SCHEDULED_REPLACED,  /* a replace that became durable during a pause */
+    SCHEDULED_OFFER,     /* offer bytes again that were not taken */
+    SCHEDULED_KEEPALIVE, /* send a SEND_KEEPALIVE again */
+    SCHEDULED_LATE,      /* a dial, or a program's connection, has timed out */
 };
 struct sim_scheduled {
     uint64_t token;
@@ -74,11 +76,12 @@ struct sim_scheduled {
     uint32_t len, room;
     sim_call *fn;
     void *context;
-    bool of_sync;    /* DONE of a sync */
-    bool straggler;  /* POST: a cut does not stop it */
-    bool shown;      /* POST: the taps have seen it arrive */
-    uint32_t serial; /* POST: of the record */
-    bool released;   /* ASK: it was held, and is due again */
+    bool of_sync;             /* DONE of a sync */
+    bool straggler;           /* POST: a cut does not stop it */
+    bool shown;               /* POST: the taps have seen it arrive */
+    uint32_t serial;          /* POST: of the record */
+    bool released;            /* ASK: it was held, and is due again */
+    uint64_t every_us, times; /* KEEPALIVE, whose tag is the number of its barrier */
 };
 
 /* ---- streams ---- */
@@ -173,8 +176,11 @@ struct sim_conn {
     uint32_t port;
     uint32_t breaks; /* by sim_break */
     bool live;
-    bool accepted; /* the acceptor's end was opened */
-    bool severed;  /* nothing gets through any more */
+    bool accepted;            /* the acceptor's end was opened */
+    bool severed;             /* nothing gets through any more */
+    bool stranded;            /* only a proxy has answered the dial (dial_path.c) */
+    uint32_t round_trips;     /* that its handshake has begun so far */
+    uint64_t proxy_closes_us; /* if it is stranded; UINT64_MAX: never */
     const struct sim_codec *codec;
     uint64_t dial_us;            /* start of the connection attempt */
     uint64_t limit_us;           /* its timeout; at most SIM_DIAL_US, except for programs */
@@ -342,7 +348,8 @@ static inline uint32_t sim_device(const struct sim_store *disk, uint32_t dir)
 struct sim_listener {
     uint32_t id;
     uint32_t port;
-    bool told; /* IN_LISTENING was given */
+    bool told;            /* IN_LISTENING was given */
+    bool tell_handshakes; /* as in its FX_LISTEN */
 };
 struct sim_held {
     uint64_t token;
@@ -399,6 +406,7 @@ struct sim_process {
     struct fx *rest;        /* effects after a replace */
     uint32_t rest_from;
     uint64_t rest_tag;
+    uint64_t barriers; /* that have begun */
     struct sim_store disk;
     struct list outside;               /* struct outside_conn: connections of a real process */
     struct map syncs;                  /* real process: the tags of its syncs */
@@ -433,6 +441,7 @@ struct sim_pair {
     struct sim_link link;
     struct sim_stragglers stragglers[SIM_STRAGGLER_KINDS];
     struct sim_lookup lookup;
+    struct sim_dial_path dial_path;
     uint64_t post_due_us;  /* when the last datagram arrives that was not reordered */
     uint64_t busy_us;      /* a narrow link is busy until then */
     uint64_t narrow_bytes; /* that the link has taken while it was narrow */
@@ -619,6 +628,8 @@ void sim_buggify_boot(struct sim_process *p, uint64_t seed);
 /* ---- effect.c ---- */
 /* Carry out fx->list from `from` on. */
 void sim_carry_out(struct sim *sim, struct sim_process *p, struct fx *fx, uint32_t from);
+/* Send it if its barrier still waits, and schedule it again or drop it. */
+void sim_keepalive_due(struct sim *sim, struct sim_process *p, struct sim_scheduled *scheduled);
 
 /* ---- outside.c: processes that run elsewhere ---- */
 void sim_outside_read_clock(struct sim *sim);
@@ -770,6 +781,16 @@ void sim_stream_late(struct sim *sim, struct sim_process *p, uint32_t number, ui
 /* Call sim_stream_late for the end at `due_us`, or later if its process takes no input then. */
 void sim_stream_limit(struct sim *sim, const struct sim_conn *conn, uint32_t side, uint64_t due_us);
 uint16_t sim_stream_next_port(struct sim_process *p);
+/* ---- dial_path.c ---- */
+/* The target does not answer the dial, which a proxy would know at `failed_us`. Returns false if
+ * there is no proxy. */
+bool sim_proxy_answers(struct sim *sim, struct sim_conn *conn, uint64_t failed_us);
+/* The dialer of a stranded connection is about to get its IN_OPENED. */
+void sim_proxy_opens(struct sim *sim, struct sim_conn *conn);
+/* The SYN has reached `listener`, whose response would arrive at `back_us`. Returns true if the SYN
+ * is due again after another round trip. */
+bool sim_handshake_continues(struct sim *sim, struct sim_conn *conn,
+                             const struct sim_listener *listener, uint64_t back_us);
 /* ---- tcp/: for connections with a program at one end or both ---- */
 /* The first segment of flow `side` is due. True if it does not arrive now. */
 bool sim_tcp_holds(struct sim *sim, struct sim_conn *conn, uint32_t side);

@@ -28,6 +28,9 @@ uint32_t faults_list(struct fault faults[CHOICES_MAX])
     if (model_is_busy() && model_next_timer_us() <= world.now_us + LONG_US) {
         faults[count++] = (struct fault){.step = world.step, .kind = FAULT_TIMER};
     }
+    if (net_can_strand()) {
+        faults[count++] = (struct fault){.step = world.step, .kind = FAULT_SILENCE};
+    }
     ENSURE(count <= CHOICES_MAX);
     return count;
 }
@@ -54,6 +57,9 @@ void fault_inject(struct fault fault)
     case FAULT_TIMER:
         world.now_us = model_next_timer_us();
         break;
+    case FAULT_SILENCE:
+        net_strand(world.now_us + LONG_US);
+        break;
     }
     world.fault_us = world.now_us;
     world.instant_step = world.step;
@@ -69,6 +75,8 @@ const char *fault_word(struct fault fault, char room[WORD_MAX])
 
     if (fault.kind == FAULT_TIMER) {
         snprintf(room, WORD_MAX, "%u:timer", fault.step);
+    } else if (fault.kind == FAULT_SILENCE) {
+        snprintf(room, WORD_MAX, "%u:silence", fault.step);
     } else if (fault.kind == FAULT_RESET) {
         snprintf(room, WORD_MAX, "%u:reset:s%u:s%u", fault.step, fault.host + 1, fault.other + 1);
     } else {

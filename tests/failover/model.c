@@ -269,14 +269,19 @@ static void deliver(uint32_t index)
     }
 }
 
+uint32_t model_next_event(void)
+{
+    return find_event(false);
+}
+
 bool model_is_busy(void)
 {
-    return find_event(false) < world.event_count;
+    return model_next_event() < world.event_count;
 }
 
 uint64_t model_next_timer_us(void)
 {
-    uint64_t next_us = WAKE_NEVER;
+    uint64_t next_us = world.silent_until_us != 0 ? world.silent_until_us : WAKE_NEVER;
 
     for (uint32_t i = 0; i < world.host_count; i++) {
         if (world.hosts[i].held_count == 0 && world.hosts[i].wake_us < next_us) {
@@ -288,6 +293,9 @@ uint64_t model_next_timer_us(void)
 
 static void run_timers(void)
 {
+    if (world.silent_until_us != 0 && world.silent_until_us <= world.now_us) {
+        net_close_stranded();
+    }
     for (uint32_t i = 0; i < world.host_count; i++) {
         if (world.hosts[i].held_count > 0 || world.hosts[i].wake_us > world.now_us) {
             continue;
@@ -318,7 +326,7 @@ void model_settle(void)
 
 void model_advance(void)
 {
-    uint32_t index = find_event(false);
+    uint32_t index = model_next_event();
 
     if (index < world.event_count) {
         deliver(index);

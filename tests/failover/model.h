@@ -48,6 +48,7 @@ struct event {
 struct end {
     uint32_t host, number, port;
     bool open, throttled;
+    bool stranded; /* only a silent proxy has answered its dial */
     struct span unconsumed;
 };
 
@@ -62,6 +63,7 @@ struct host {
     bool up;
     uint64_t wake_us; /* or, while it is down, when it starts */
     uint32_t ports[LISTENERS_MAX];
+    bool tell_handshakes[LISTENERS_MAX];
     uint32_t accepted, starts;
     struct file files[FILES_MAX];
     const struct effect *held; /* a barrier, and the effects behind it */
@@ -87,7 +89,8 @@ struct write {
 
 struct world {
     uint64_t now_us;
-    uint64_t fault_us;           /* of the last fault */
+    uint64_t fault_us;        /* of the last fault, or of its end */
+    uint64_t silent_until_us; /* a proxy then closes its stranded connections; 0: there is none */
     uint32_t step, instant_step; /* the number of this step, and of the first at this time */
     bool wrote;                  /* the write after the first convergence has been sent */
     uint64_t epochs;             /* a bit for each one that has had a leader */
@@ -99,7 +102,14 @@ struct world {
     struct event events[EVENTS_MAX];
 };
 
+/* What lies between a dial of one host and another host. It is the same in all runs. */
+struct dial_path {
+    bool proxy;     /* it accepts every connection, and closes it if the target refuses */
+    bool handshake; /* a connection needs two further round trips */
+};
+
 extern struct world world;
+extern struct dial_path dial_paths[HOSTS_MAX][HOSTS_MAX];
 extern bool model_prints; /* each step */
 
 /* ---- model.c ---- */
@@ -116,6 +126,8 @@ size_t model_step(uint32_t host, struct input in);
 bool model_is_busy(void);
 /* The earliest timer of a host that could run it. */
 uint64_t model_next_timer_us(void);
+/* The index of the event that model_advance would deliver, or world.event_count. */
+uint32_t model_next_event(void);
 /* Deliver the oldest event, or else wait for the next timer. */
 void model_advance(void);
 /* Run what needs no choice: timers that are due, and the driver's immediate responses. */
@@ -133,6 +145,11 @@ void net_add_client(uint32_t host, struct span bytes);
 void net_on_crash(uint32_t host, bool power);
 bool net_is_linked(uint32_t one, uint32_t other);
 void net_reset_link(uint32_t one, uint32_t other);
+/* Is the next event a dial that a proxy accepts although its target refuses? */
+bool net_can_strand(void);
+/* That proxy keeps the connection open until `until_us` instead of closing it. */
+void net_strand(uint64_t until_us);
+void net_close_stranded(void);
 
 /* ---- model_disk.c ---- */
 void disk_on_effect(uint32_t host, const struct effect *effect);

@@ -4,7 +4,10 @@
 
 #include <string.h>
 
-#define PORT_DIGITS 4u
+#define PORT_DIGITS     4u
+#define HANDSHAKE_TRIPS 2u
+
+struct dial_path dial_paths[HOSTS_MAX][HOSTS_MAX];
 
 static uint32_t port_of(struct span address)
 {
@@ -82,6 +85,8 @@ void net_add_client(uint32_t host, struct span bytes)
 static void on_end_effect(uint32_t end, const struct effect *effect)
 {
     if (effect->kind == FX_SEND) {
+        ENSURE(effect->tell_drained !=
+               SEND_KEEPALIVE); /* syncLimit is below the limit of silence */
         send_to(end ^ 1, effect->bytes);
         if (effect->tell_drained != 0) {
             post(end, (struct event){.kind = EVENT_DRAINED});
@@ -101,6 +106,7 @@ void net_on_effect(uint32_t host, const struct effect *effect)
 {
     if (effect->kind == FX_LISTEN) {
         world.hosts[host].ports[effect->listener] = port_of(effect->bytes);
+        world.hosts[host].tell_handshakes[effect->listener] = effect->tell_handshakes == 1;
         model_post((struct event){.kind = EVENT_LISTENING, .host = host, .at = effect->listener});
     } else if (effect->kind == FX_UNLISTEN) {
         world.hosts[host].ports[effect->listener] = 0;
@@ -139,21 +145,70 @@ static void open_end(uint32_t end, uint32_t listener)
                                          .local = span_text(addresses[own->host])}});
 }
 
-static void accept_end(uint32_t end)
+/* The path of the dial that leads to this accepting end. */
+static struct dial_path path_of(uint32_t end)
+{
+    const uint32_t from = world.ends[end ^ 1].host;
+
+    return from == CLIENT ? (struct dial_path){0} : dial_paths[from][world.ends[end].host];
+}
+
+/* 0 if no listener has the port of this accepting end. */
+static uint32_t listener_of(uint32_t end)
+{
+    const struct end *own = &world.ends[end];
+
+    for (uint32_t listener = 1; listener < LISTENERS_MAX; listener++) {
+        if (world.hosts[own->host].ports[listener] == own->port) {
+            return listener;
+        }
+    }
+    return 0;
+}
+
+/* A handshake needs the target, so its dialer cannot tell a proxy from a refusal. */
+static bool proxy_answers(uint32_t end)
+{
+    return listener_of(end) == 0 && path_of(end).proxy && !path_of(end).handshake;
+}
+
+static void refuse_end(uint32_t end)
+{
+    const struct end *own = &world.ends[end];
+    const bool proxied = proxy_answers(end);
+
+    model_print(own->host, "refuses %s%s, port %u", proxied ? "the proxy of " : "", peer_name(end),
+                own->port);
+    if (proxied) {
+        post(end ^ 1, (struct event){.kind = EVENT_OPENED});
+    }
+    close_end(end, proxied ? ERR_OK : ERR_REFUSED);
+}
+
+/* `trips` counts the round trips of its handshake so far. */
+static void accept_end(uint32_t end, uint64_t trips)
 {
     struct end *own = &world.ends[end];
     struct host *host = &world.hosts[own->host];
+    const uint32_t listener = listener_of(end);
 
-    for (uint32_t listener = 1; listener < LISTENERS_MAX; listener++) {
-        if (host->ports[listener] == own->port) {
-            own->number = CONN_ACCEPTED + host->accepted++;
-            post(end ^ 1, (struct event){.kind = EVENT_OPENED});
-            open_end(end, listener);
-            return;
+    if (listener == 0) {
+        refuse_end(end);
+    } else if (!path_of(end).handshake || trips == HANDSHAKE_TRIPS) {
+        own->number = CONN_ACCEPTED + host->accepted++;
+        post(end ^ 1, (struct event){.kind = EVENT_OPENED});
+        open_end(end, listener);
+    } else if (!world.ends[end ^ 1].open) {
+        close_end(end, ERR_IO); /* the dialer has given up */
+    } else {
+        model_print(own->host, "continues a handshake with %s, port %u", peer_name(end), own->port);
+        post(end, (struct event){.kind = EVENT_ACCEPT, .tag = trips + 1});
+        if (trips > 0 && host->tell_handshakes[listener]) {
+            model_step(own->host,
+                       (struct input){.kind = IN_LISTENING,
+                                      .listening = {.listener = listener, .handshake = true}});
         }
     }
-    model_print(own->host, "refuses %s, port %u", peer_name(end), own->port);
-    close_end(end, ERR_REFUSED);
 }
 
 static void offer(struct end *end)
@@ -179,11 +234,13 @@ void net_deliver(const struct event *event)
         model_step(event->host,
                    (struct input){.kind = IN_LISTENING, .listening = {.listener = event->at}});
     } else if (event->kind == EVENT_ACCEPT) {
-        accept_end(event->at);
+        accept_end(event->at, event->tag);
     } else if (event->kind == EVENT_OPENED) {
         open_end(event->at, 0);
     } else if (event->kind == EVENT_DRAINED) {
         model_step(end->host, (struct input){.kind = IN_DRAINED, .drained = {.conn = end->number}});
+    } else if (event->kind == EVENT_CLOSED && end->number == 0) {
+        close_end(event->at, ERR_IO); /* its handshake has not ended, so its host knows nothing */
     } else if (event->kind == EVENT_CLOSED) {
         model_print(end->host, "has no connection with %s, port %u", peer_name(event->at),
                     end->port);
@@ -242,4 +299,37 @@ void net_reset_link(uint32_t one, uint32_t other)
             reset_end(i);
         }
     }
+}
+
+bool net_can_strand(void)
+{
+    const uint32_t index = model_next_event();
+
+    return index < world.event_count && world.events[index].kind == EVENT_ACCEPT &&
+           proxy_answers(world.events[index].at);
+}
+
+void net_strand(uint64_t until_us)
+{
+    uint32_t end;
+
+    ENSURE(net_can_strand());
+    end = world.events[model_next_event()].at;
+    world.ends[end].open = false;
+    drop_events(end);
+    world.ends[end ^ 1].stranded = true;
+    post(end ^ 1, (struct event){.kind = EVENT_OPENED});
+    world.silent_until_us = until_us;
+}
+
+void net_close_stranded(void)
+{
+    for (uint32_t i = 0; i < world.end_count; i++) {
+        if (world.ends[i].stranded) {
+            world.ends[i].stranded = false;
+            post(i, (struct event){.kind = EVENT_CLOSED, .err = ERR_IO});
+        }
+    }
+    world.silent_until_us = 0;
+    world.fault_us = world.now_us;
 }

@@ -16,6 +16,8 @@
 
 static struct {
     const char *program;
+    char links[WORD_MAX *
+               4]; /* the options that have set dial_paths, for the command that repeats a run */
     const struct start *start;
     struct fault path[FAULTS_MAX]; /* the faults of the present run */
     uint32_t path_len;
@@ -87,7 +89,7 @@ void search_fail(const char *format, ...)
     va_start(arguments, format);
     vprintf(format, arguments);
     va_end(arguments);
-    printf("\nrepeat: %s --replay %s", search.program, search.start->name);
+    printf("\nrepeat: %s --replay%s %s", search.program, search.links, search.start->name);
     for (uint32_t i = 0; i < search.path_len; i++) {
         printf(" %s", words[i]);
     }
@@ -204,20 +206,26 @@ static void search_start(const struct start *start, uint64_t faults_max, uint64_
 enum option {
     OPTION_FAULTS,
     OPTION_SECONDS,
+    OPTION_PROXY,
+    OPTION_HANDSHAKE,
     OPTION_REPLAY
 };
 
 static const struct cli_option options[] = {
     [OPTION_FAULTS] = {"faults", 0, "N", "the most faults in one run (default: 2)"},
     [OPTION_SECONDS] = {"seconds", 0, "N", "the CPU time for each start (default: no limit)"},
+    [OPTION_PROXY] = {"proxy", 0, "LINKS", "these links lead through a proxy (repeatable)"},
+    [OPTION_HANDSHAKE] = {"handshake", 0, "LINKS", "their connections need two more round trips"},
     [OPTION_REPLAY] = {"replay", 0, NULL, "print the one run from START with these FAULTs"},
 };
 
 static const struct cli_command command = {
     .name = "",
-    .usage = "sim [--faults N] [--seconds N] [START] | --replay START [FAULT...]",
+    .usage = "sim [OPTION...] [START] | --replay [OPTION...] START [FAULT...]",
     .summary = "Tries every fault before every step of a failover. START is election, death,\n"
-               "restart, hand-over or reconfig (default: all). Exit code 1 means a failure.",
+               "restart, hand-over or reconfig (default: all). LINKS is `all`, a server such\n"
+               "as s2 for both directions of its links, or s1:s2 for the dials of s1 to s2.\n"
+               "Exit code 1 means a failure.",
     CLI_OPTIONS(options),
 };
 
@@ -230,6 +238,42 @@ static const struct start *find_start(const char *name)
     }
     cli_error(name, "no such start; --help lists them");
     return NULL;
+}
+
+static bool links_cover(const char *links, uint32_t from, uint32_t to)
+{
+    char one[WORD_MAX];
+    char other[WORD_MAX];
+    char direction[WORD_MAX];
+
+    snprintf(one, sizeof one, "s%u", from + 1);
+    snprintf(other, sizeof other, "s%u", to + 1);
+    snprintf(direction, sizeof direction, "s%u:s%u", from + 1, to + 1);
+    return from != to && (strcmp(links, "all") == 0 || strcmp(links, one) == 0 ||
+                          strcmp(links, other) == 0 || strcmp(links, direction) == 0);
+}
+
+static bool set_paths(enum option option, const char *links)
+{
+    const size_t len = strlen(search.links);
+    bool found = false;
+
+    for (uint32_t from = 0; from < HOSTS_MAX; from++) {
+        for (uint32_t to = 0; to < HOSTS_MAX; to++) {
+            struct dial_path *path = &dial_paths[from][to];
+
+            if (links_cover(links, from, to)) {
+                *(option == OPTION_PROXY ? &path->proxy : &path->handshake) = true;
+                found = true;
+            }
+        }
+    }
+    if (!found) {
+        cli_error(links, "expected `all`, a server such as s2, or a direction such as s1:s2");
+    }
+    snprintf(search.links + len, sizeof search.links - len, " --%s %s", options[option].name,
+             links);
+    return found;
 }
 
 int main(int argc, char **argv)
@@ -256,6 +300,8 @@ int main(int argc, char **argv)
             good = cli_number("faults", value, 1, FAULTS_MAX, &faults);
         } else if (option == OPTION_SECONDS) {
             good = cli_number("seconds", value, 1, INT32_MAX, &seconds);
+        } else if (option == OPTION_PROXY || option == OPTION_HANDSHAKE) {
+            good = set_paths((enum option)option, value);
         } else if (option == OPTION_REPLAY) {
             search.replays = true;
         } else if (only == NULL) {

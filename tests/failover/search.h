@@ -16,6 +16,7 @@ enum fault_kind {
     FAULT_POWER_LONG,
     FAULT_RESET,
     FAULT_TIMER,
+    FAULT_SILENCE,
 };
 struct fault {
     uint32_t step;

@@ -54,7 +54,8 @@ uint64_t summary_of_server(const void *self, const struct server_view *view)
     }
     return HASH(server->phase, view->role, view->leader, view->epoch, view->accepted,
                 view->last_zxid, view->commit_zxid, view->durable_zxid, server->leader.phase,
-                learner->phase, learner->phase == LEARNER_CONNECT ? learner->tries : 0,
+                learner->phase,
+                learner->phase <= LEARNER_REGISTER && view->leader != -1 ? learner->tries : 0,
                 server->election.round, server->successor_sid, server->leader.missed_deadlines,
                 (int64_t)ensemble->committed->version, ensemble->seen != NULL) +
            (view->role == ROLE_LOOKING ? hash_election(&server->election) : 0) +
@@ -95,13 +96,16 @@ static uint64_t hash_event(const struct event *event, uint64_t before)
     if (world.ends[event->at].port == QUORUM_PORT && bytes.len > SHORT_PACKET_BYTES) {
         bytes.len = sizeof(int32_t) + sizeof(int64_t);
     }
-    return hash_bytes(bytes, HASH(event->kind, (int64_t)event->bytes.len, (int64_t)before));
+    return hash_bytes(
+        bytes, HASH(event->kind, (int64_t)event->tag, (int64_t)event->bytes.len, (int64_t)before));
 }
 
 uint64_t summary_of_world(void)
 {
     uint64_t queues[2 * CONNS_MAX] = {0};
-    uint64_t sum = HASH(world.wrote, (int64_t)(world.now_us - world.fault_us));
+    uint64_t sum =
+        HASH(world.wrote, (int64_t)(world.now_us - world.fault_us),
+             world.silent_until_us == 0 ? 0 : (int64_t)(world.silent_until_us - world.now_us));
 
     for (uint32_t i = 0; i < world.host_count; i++) {
         sum = hash_u64(hash_host(&world.hosts[i]), sum);
@@ -122,7 +126,8 @@ uint64_t summary_of_world(void)
         const struct end *end = &world.ends[i];
 
         if (end->open) {
-            sum += HASH(end->host, world.ends[i ^ 1].host, end->port, (int64_t)queues[i]);
+            sum += HASH(end->host, world.ends[i ^ 1].host, end->port, end->stranded,
+                        (int64_t)queues[i]);
         }
     }
     return sum;

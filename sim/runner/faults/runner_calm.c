@@ -204,7 +204,7 @@ static uint64_t direction_well_us(const struct run *run, uint32_t from, uint32_t
     struct sim_link link;
 
     sim_get_link(run->sim, from, to, &link);
-    if (link.cut || link.stall) {
+    if (link.cut || link.stall || run_link_is_silenced(run, from, to)) {
         return GUEST_UNWELL;
     }
     if (base == NULL) {

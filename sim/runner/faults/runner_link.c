@@ -99,6 +99,12 @@ static uint32_t *link_rate(struct sim_link *link, enum scn_fault fault)
     }
 }
 
+/* A proxy that closes is no excuse, because the dialer learns as much as from a refusal. */
+bool run_link_is_silenced(const struct run *run, uint32_t from, uint32_t to)
+{
+    return sim_get_dial_path(run->sim, from, to).proxy == SIM_PROXY_SILENT;
+}
+
 static bool link_is_unwell(const struct run *run, uint32_t from, uint32_t to)
 {
     const struct sim_link *base = &direction_of(run, from, to)->base;
@@ -109,7 +115,7 @@ static bool link_is_unwell(const struct run *run, uint32_t from, uint32_t to)
            link.delay_max_us != base->delay_max_us || link.lose_ppm != base->lose_ppm ||
            link.reset_ppm != base->reset_ppm || link.late_ppm != base->late_ppm ||
            link.kib_s != base->kib_s || link.lookup_max_us != base->lookup_max_us ||
-           link.nameless != base->nameless ||
+           link.nameless != base->nameless || run_link_is_silenced(run, from, to) ||
            sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_LATE)->rate_ppm != 0 ||
            sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_COPY)->rate_ppm != 0;
 }
@@ -118,13 +124,15 @@ static bool link_is_unwell(const struct run *run, uint32_t from, uint32_t to)
 static bool link_has_fault(const struct run *run, uint32_t from, uint32_t to)
 {
     const struct sim_link *base = &direction_of(run, from, to)->base;
+    const struct sim_dial_path path = sim_get_dial_path(run->sim, from, to);
     struct sim_link link;
 
     sim_get_link(run->sim, from, to, &link);
     return link_is_unwell(run, from, to) || link.delay_min_us != base->delay_min_us ||
            link.double_ppm != base->double_ppm || link.reorder_ppm != base->reorder_ppm ||
            link.chop_ppm != base->chop_ppm || link.dead != base->dead ||
-           sim_is_rerouted(run->sim, from, to);
+           sim_is_rerouted(run->sim, from, to) || path.proxy != SIM_PROXY_NONE ||
+           path.round_trips != 0;
 }
 
 /* A `heal` of an intact link is no fault of that link. */
@@ -220,6 +228,31 @@ static void stragglers_apply(struct run *run, uint32_t from, uint32_t to, const 
     }
 }
 
+/* ---- dial paths: `proxy` and `handshake` ---- */
+
+static void path_change(struct run *run, uint32_t from, uint32_t to, struct sim_dial_path path)
+{
+    if (run_link_is_silenced(run, from, to) != (path.proxy == SIM_PROXY_SILENT)) {
+        run_touch_link(run, from, to);
+    }
+    sim_set_dial_path(run->sim, from, to, path);
+}
+
+static void path_apply(struct run *run, uint32_t from, uint32_t to, const struct fault *fault,
+                       bool set)
+{
+    struct sim_dial_path path = sim_get_dial_path(run->sim, from, to);
+
+    if (fault->verb->fault == SCN_HANDSHAKE) {
+        path.round_trips = set ? (uint32_t)fault->args[0].number : 0;
+    } else if (set) {
+        path.proxy = fault->args[0].given ? SIM_PROXY_SILENT : SIM_PROXY_CLOSES;
+    } else {
+        path.proxy = SIM_PROXY_NONE;
+    }
+    path_change(run, from, to, path);
+}
+
 /* ---- ending faults, and their scope ---- */
 
 static void link_unset(struct run *run, uint32_t from, uint32_t to, enum scn_fault fault)
@@ -264,6 +297,7 @@ static void link_unset(struct run *run, uint32_t from, uint32_t to, enum scn_fau
         }
         run_await_end(run, 0, IMPACTS_NETWORK & ~IMPACT(MISDIALED) & ~IMPACT(BROKEN), from, to);
         sim_reroute(run->sim, from, to, to);
+        path_change(run, from, to, (struct sim_dial_path){0});
         link = before;
         stragglers_end(run, sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_LATE));
         stragglers_end(run, sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_COPY));
@@ -354,6 +388,8 @@ static void scope_apply(struct run *run, const struct fault *fault, bool set)
             }
             if (makes_stragglers(fault)) {
                 stragglers_apply(run, from, to, fault, set);
+            } else if (kind == SCN_PROXY || kind == SCN_HANDSHAKE) {
+                path_apply(run, from, to, fault, set);
             } else if (set && kind != SCN_HEAL) {
                 link_set(run, from, to, kind, fault->args);
             } else {

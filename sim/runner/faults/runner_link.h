@@ -20,6 +20,8 @@ uint64_t run_link_touched_us(const struct run *run, uint32_t from, uint32_t to);
 uint64_t run_healed_before_us(const struct run *run);
 /* Is every link as it was at the start, except those of the `ignored` processes? */
 bool run_link_is_well(const struct run *run, const struct guest_set *ignored);
+/* Do new connections in this direction lead through a silent proxy? */
+bool run_link_is_silenced(const struct run *run, uint32_t from, uint32_t to);
 /* The other servers to or from which a fault has cut the link of this process. */
 struct guest_set run_cut_servers(const struct run *run, uint32_t process);
 /* When the link between the two was last cut or restored, in either direction; 0: never. */

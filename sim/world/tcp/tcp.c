@@ -303,7 +303,7 @@ bool sim_tcp_holds(struct sim *sim, struct sim_conn *conn, uint32_t side)
     const enum segment_mark mark = sim_flow_segment(&conn->flows[side], 0)->mark;
     const bool responds = mark == SEGMENT_OPEN || mark == SEGMENT_REFUSED;
 
-    if (mark == SEGMENT_ACCEPT || mark == SEGMENT_GONE ||
+    if (mark == SEGMENT_ACCEPT || mark == SEGMENT_GONE || conn->stranded ||
         !(responds ? peer->tcp.used && peer->open : tcp->used)) {
         return false;
     }
