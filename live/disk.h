@@ -106,8 +106,10 @@ bool disk_take(struct disk *disk, const struct effect *effect, uint32_t count);
  * the next call. */
 bool disk_next_answer(struct disk *disk, struct input *in);
 /* Carry out an FX_REPLACE that is a barrier, after the earlier effects on its file. This blocks the
- * caller. Returns the error number; `path` receives the file's path. */
-int disk_barrier(struct disk *disk, const struct effect *effect, char path[DISK_PATH_MAX]);
+ * caller, but sends the SEND_KEEPALIVE effects directly before `effect` meanwhile; `keepalives` is
+ * their number. Returns the error number; `path` receives the file's path. */
+int disk_barrier(struct disk *disk, const struct effect *effect, uint32_t keepalives,
+                 char path[DISK_PATH_MAX]);
 /* Does this error mean that the configuration directory, or the file in it, is read-only? */
 bool disk_is_read_only_conf(uint32_t dir, int number);
 
@@ -133,6 +135,8 @@ void disk_queue(struct disk *disk, struct disk_job *job);
 void disk_hand_back(struct disk *disk, struct disk_job *job, bool wake);
 /* Wait until the lane has no job that reads or changes this file. */
 void disk_settle(struct disk *disk, uint32_t dir, const char *path);
+/* The path of a file in one of the directories. */
+void disk_name(const struct disk *disk, char path[DISK_PATH_MAX], uint32_t dir, struct span name);
 /* Like disk_settle, before the file is replaced; later jobs reopen it. */
 void disk_release(struct disk *disk, uint32_t dir, const char *path);
 

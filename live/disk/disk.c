@@ -352,7 +352,7 @@ void disk_stop(struct disk *disk)
     uv_mutex_destroy(&disk->mutex);
 }
 
-static void disk_name(const struct disk *disk, char *path, uint32_t dir, struct span name)
+void disk_name(const struct disk *disk, char path[DISK_PATH_MAX], uint32_t dir, struct span name)
 {
     snprintf(path, DISK_PATH_MAX, "%s/%.*s", live_directory(disk->live, dir), (int)name.len,
              (const char *)name.at);
@@ -430,12 +430,4 @@ bool disk_take(struct disk *disk, const struct effect *effect, uint32_t count)
     }
     uv_mutex_unlock(&disk->mutex);
     return quick;
-}
-
-int disk_barrier(struct disk *disk, const struct effect *effect, char path[DISK_PATH_MAX])
-{
-    disk_name(disk, path, effect->dir, effect->name);
-    disk_quick_wait(disk, effect->dir);
-    disk_release(disk, effect->dir, path);
-    return disk_replace(path, effect->bytes);
 }

@@ -3,6 +3,18 @@
 
 #include <string.h>
 
+/* The number of SEND_KEEPALIVE effects directly before this effect of the present step. */
+static uint32_t live_count_keepalives(const struct live *live, const struct effect *barrier)
+{
+    const struct effect *first = barrier;
+
+    while (first > live->fx.list && first[-1].kind == FX_SEND &&
+           first[-1].tell_drained == SEND_KEEPALIVE) {
+        first--;
+    }
+    return (uint32_t)(barrier - first);
+}
+
 /* False: the rest of the list is dropped. A read-only configuration directory is not an error, as
  * in Apache's QuorumPeer.setQuorumVerifier. The step's other configuration files are then left
  * alone, so that none of them points to the missing one. */
@@ -14,7 +26,7 @@ static bool live_replace(struct live *live, const struct effect *effect)
 
     live_flush(live); /* earlier sends must not wait for the disk */
     if (effect->dir != DIR_CONF || !live->conf_refused) {
-        number = disk_barrier(&live->disk, effect, path);
+        number = disk_barrier(&live->disk, effect, live_count_keepalives(live, effect), path);
     }
     if (disk_is_read_only_conf(effect->dir, number)) {
         live_log(live, "ERROR",

@@ -152,7 +152,7 @@ static bool live_do(struct live *live, const struct effect *effect)
 {
     switch (effect->kind) {
     case FX_LISTEN:
-        net_listen(live, effect->listener, effect->bytes);
+        net_listen(live, effect);
         return true;
     case FX_UNLISTEN:
         net_unlisten(live, effect->listener);
@@ -161,7 +161,9 @@ static bool live_do(struct live *live, const struct effect *effect)
         net_dial(live, effect);
         return true;
     case FX_SEND:
-        net_send(live, effect);
+        if (effect->tell_drained != SEND_KEEPALIVE) { /* live_do_file sends those */
+            net_send(live, effect);
+        }
         return true;
     case FX_CLOSE:
         net_close(live, effect->conn, effect->abort == 1);

@@ -67,8 +67,9 @@ struct live_listener {
     struct live *live;
     const struct live_port *port;
     uint32_t number;
-    uint32_t burst; /* accepted in this turn */
-    bool waiting;   /* a connection waits to be accepted in the next turn */
+    uint32_t burst;       /* accepted in this turn */
+    bool waiting;         /* a connection waits to be accepted in the next turn */
+    bool tell_handshakes; /* as in FX_LISTEN */
     uv_tcp_t tcp;
 };
 
@@ -86,6 +87,7 @@ struct live_bind {
     struct list link;
     struct live *live;
     uint32_t number;
+    bool tell_handshakes;
     uint32_t count;
     uint32_t waiting; /* hosts that are not resolved yet */
     struct live_bind_host hosts[LIVE_HOSTS_MAX];
@@ -189,7 +191,9 @@ void net_dial(struct live *live, const struct effect *effect);
 void net_dial_late(struct live_conn *conn);
 /* Free the dialing state, and cancel the attempts in progress. */
 void net_dial_drop(struct live_conn *conn);
-void net_listen(struct live *live, uint32_t number, struct span address);
+void net_listen(struct live *live, const struct effect *effect);
+/* The handshake of this connection has made progress: tell the process, if its listener asks. */
+void net_tell_handshake(const struct live_conn *conn);
 void net_unlisten(struct live *live, uint32_t number);
 /* NULL when the options do not mention it. */
 const struct live_port *net_find_port(const struct live *live, uint32_t number);

@@ -262,6 +262,13 @@ static void net_bind_hosts(struct live_bind *bind)
         net_unlisten(live, bind->number);
         in.listening.err = failed == UV_EADDRINUSE ? ERR_EXISTS : ERR_IO;
     }
+    for (struct list *link = live->listeners.next; link != &live->listeners; link = link->next) {
+        struct live_listener *listener = LIST_ITEM(link, struct live_listener, link);
+
+        if (listener->number == bind->number) {
+            listener->tell_handshakes = bind->tell_handshakes;
+        }
+    }
     list_take(&bind->link);
     free(bind);
     live_later(live, &in);
@@ -300,12 +307,31 @@ static void net_add_host(struct live_bind *bind, struct span address)
     }
 }
 
-void net_listen(struct live *live, uint32_t number, struct span addresses)
+void net_tell_handshake(const struct live_conn *conn)
+{
+    struct live *live = conn->live;
+
+    for (struct list *link = live->listeners.next; link != &live->listeners; link = link->next) {
+        const struct live_listener *listener = LIST_ITEM(link, struct live_listener, link);
+
+        if (listener->number == conn->listener && listener->tell_handshakes) {
+            live_later(live, &(struct input){
+                                 .kind = IN_LISTENING,
+                                 .listening = {.listener = listener->number, .handshake = true}});
+            return;
+        }
+    }
+}
+
+void net_listen(struct live *live, const struct effect *effect)
 {
     struct live_bind *bind = live_need(live, calloc(1, sizeof *bind));
+    struct span addresses = effect->bytes;
 
     bind->live = live;
-    bind->number = number;
+    bind->number = effect->listener;
+    /* The witness's messages have no field for it. */
+    bind->tell_handshakes = effect->tell_handshakes != 0 && live->options->witness == NULL;
     list_push(&live->binds, &bind->link);
     while (addresses.len > 0 && bind->count < LIVE_HOSTS_MAX) {
         const uint8_t *bar = memchr(addresses.at, '|', addresses.len);

@@ -30,6 +30,7 @@ struct net_handshake {
     struct live *live;
     struct live_conn *conn; /* NULL: it is gone */
     struct tls *tls;        /* only the worker may use it while it runs */
+    bool failed;            /* set by the worker */
     uint64_t left_ms;       /* of a client's time limit, which does not run while it waits here */
 };
 
@@ -87,9 +88,9 @@ static void handshake_leave_queue(struct net_handshake *handshake)
 
 static void handshake_run(uv_work_t *work)
 {
-    const struct net_handshake *handshake = work->data;
+    struct net_handshake *handshake = work->data;
 
-    (void)tls_handshake(handshake->tls);
+    handshake->failed = tls_handshake(handshake->tls) == TLS_FAILED;
 }
 
 /* Give the session back to its connection. */
@@ -143,6 +144,7 @@ static void handshake_on_done(uv_work_t *work, int status)
     struct net_handshake *handshake = work->data;
     struct live *live = handshake->live;
     uint64_t left_ms = handshake->left_ms;
+    bool failed = handshake->failed;
     struct live_conn *conn = handshake_end(handshake);
 
     (void)status;
@@ -150,6 +152,8 @@ static void handshake_on_done(uv_work_t *work, int status)
     if (conn != NULL) {
         if (conn->client) {
             net_limit(conn, left_ms);
+        } else if (!failed) {
+            net_tell_handshake(conn);
         }
         net_read(conn, true);
         net_tls_continue(conn);
