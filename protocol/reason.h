@@ -26,6 +26,8 @@
     X(VOTER_EPOCH_HIGHER, "voter-epoch-higher",                                                    \
       "a voter has accepted a higher epoch than the leader's")                                     \
     X(QUORUM_LOST, "quorum-lost", "the leader lost its quorum of followers")                       \
+    X(FOLLOWERS_SILENT, "followers-silent",                                                        \
+      "the followers that a quorum needs have sent nothing for their terrarium.leaderSilenceMs")   \
     X(LEADER_DISK_STALLED, "leader-disk-stalled",                                                  \
       "the leader's transaction log has been stalled for longer than syncLimit")                   \
     X(RECONFIG_DEMOTED, "reconfig-demoted",                                                        \
@@ -152,6 +154,8 @@
       "the follower has not acknowledged any pending proposal within syncLimit")                   \
     X(LEARNER_TOO_FAR_BEHIND, "learner-too-far-behind",                                            \
       "the learner is too far behind the committed transactions")                                  \
+    X(SNAPSHOT_IS_FASTER, "snapshot-is-faster",                                                    \
+      "the quorum needs this follower, and a snapshot reaches it much sooner than its backlog")    \
     X(OBSERVER_TOO_SLOW, "observer-too-slow", "the observer reads transactions too slowly")        \
     X(LAG_FILE_LIMIT, "lag-file-limit", "the learner is more than terrarium.lagFileBytes behind")  \
     X(LAG_FILE_FAILED, "lag-file-failed",                                                          \

@@ -102,7 +102,9 @@
     X(LAGS, "lags", "peer", "ms", "txns", "")   /* a learner is behind; 0 ms: it has caught up */  \
     X(SPILLS, "spills", "peer", "bytes", "", "") /* the packets for a learner go to a lag file */  \
     X(DISCONNECTS, "disconnects", "session", "conn", "", "why") /* closes a client's connection */ \
-    X(STALE, "stale", "stale", "ms", "", "") /* 1: its data is too old for clients; 0: no longer */
+    X(STALE, "stale", "stale", "ms", "",                                                           \
+      "") /* 1: its data is too old for clients; 0: no longer */                                   \
+    X(DISCARDS, "discards", "zxid", "ms", "", "") /* what waits for its log, after that zxid */
 
 enum trace_kind {
     TRACE_NONE = 0,

@@ -583,6 +583,13 @@ static const char *server_fault_text(struct server_log *log, const struct effect
         return server_silent_text(trace, room);
     case TRACE_STALE:
         return server_stale_text(trace, room);
+    case TRACE_DISCARDS:
+        snprintf(room, SERVER_TRACE_MAX,
+                 "discarding the unacknowledged proposals after zxid 0x%" PRIx64
+                 " and requesting a snapshot, because the log disk would need %" PRIu64
+                 " ms to write them. Check the disk of dataLogDir",
+                 trace->a, trace->b);
+        return "WARN";
     case TRACE_LAGS:
         return server_lag_text(trace, room);
     case TRACE_PEER_FAULTY:

@@ -664,13 +664,13 @@ bool config_has_provider(const struct config *config, const char *name)
 
 #define SILENCE_DEFAULT_MS    10000
 #define SILENCE_DEFAULT_TICKS 5
-#define SILENCE_TICKS_MIN     2 /* an idle leader pings only twice a tick */
 
 uint64_t config_leader_silence_us(const struct config *config)
 {
     bool is_set = config->leader_silence_ms > 0;
     int64_t wanted_ms = is_set ? config->leader_silence_ms : SILENCE_DEFAULT_MS;
-    int64_t least_ms = config->tick_ms * (is_set ? SILENCE_TICKS_MIN : SILENCE_DEFAULT_TICKS);
+    int64_t least_ms =
+        config->tick_ms * (is_set ? CONFIG_SILENCE_TICKS_MIN : SILENCE_DEFAULT_TICKS);
     int64_t limit_ms = wanted_ms > least_ms ? wanted_ms : least_ms;
 
     if (config->leader_silence_ms < 0 || !config->confirm_heartbeats ||

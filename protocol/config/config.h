@@ -190,6 +190,7 @@
     X(confirm_heartbeats, "terrarium.confirmHeartbeats", true)                               \
     X(strict_leases, "terrarium.strictLeases", false)                                        \
     X(overlap_epochs, "terrarium.overlapEpochWrites", true)                                  \
+    X(resync_needed_followers, "terrarium.resyncNeededFollowers", true)                      \
     X(keep_clients, "terrarium.keepClients", true)
 
 /* X(field, "key", "default") */
@@ -414,6 +415,7 @@ bool config_has_x509(const struct config *config);
  * one of them may be in a network that drops all packets. (Apache first tests reachability with
  * ICMP or the echo port; dialing is the better test.) */
 uint64_t config_dial_us(const struct config *config);
+#define CONFIG_SILENCE_TICKS_MIN 2 /* an idle leader pings only twice a tick */
 /* For how long a serving learner waits for a totally silent leader; 0 if only syncLimit applies. */
 uint64_t config_leader_silence_us(const struct config *config);
 /* Convert a millisecond field (>= 0) to microseconds, the unit of clocks and deadlines. */

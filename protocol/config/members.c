@@ -75,8 +75,11 @@ enum err members_init(struct members *members, struct mem *mem, const struct mem
     struct span next;
     enum err err = ERR_OK;
 
-    *members = (struct members){
-        .mem = mem, .config = setup->config, .config_text = setup->config_text, .tag = setup->tag};
+    *members = (struct members){.mem = mem,
+                                .config = setup->config,
+                                .config_text = setup->config_text,
+                                .tag = setup->tag,
+                                .on_barrier = setup->on_barrier};
     members->committed = mem_get_zero(mem, sizeof(*members->committed));
     if (members->committed == NULL ||
         (first->count > 0 &&

@@ -41,11 +41,18 @@
 
 struct member_set; /* a membership, plus a link that keeps it alive while it is referenced */
 
+/* Called directly before each barrier that writes a file. */
+struct members_hook {
+    void (*call)(void *context, struct fx *fx); /* may be NULL */
+    void *context;
+};
+
 struct members {
     struct mem *mem;
     const struct config *config;
-    struct span config_text;  /* of the file that is rewritten */
-    uint64_t tag;             /* of effects that write files */
+    struct span config_text; /* of the file that is rewritten */
+    uint64_t tag;            /* of effects that write files */
+    struct members_hook on_barrier;
     struct ensemble ensemble; /* both memberships, for quorums */
     struct member_set *committed, *seen;
     struct member_set *home; /* the last committed one that includes this server; gives its ports */
@@ -62,6 +69,7 @@ struct members_setup {
     struct span config_text;     /* the contents of NAME; must outlive `members` */
     const struct input *boot;    /* IN_BOOT, which lists the existing files; or NULL */
     uint64_t tag;
+    struct members_hook on_barrier;
 };
 /* Errors: ERR_MEMORY; ERR_FORMAT when NAME.dynamic.next cannot be read; ERR_MISSING when this
  * server is in neither membership; *error says why. */

@@ -239,6 +239,15 @@ void members_rewrite_config(struct span text, struct span dynamic, const struct 
 
 /* ---- writing ---- */
 
+static void files_emit(const struct members *members, struct fx *fx, struct span name,
+                       struct span bytes)
+{
+    if (members->on_barrier.call != NULL) {
+        members->on_barrier.call(members->on_barrier.context, fx);
+    }
+    fx_replace(fx, DIR_CONF, name, bytes, members->tag);
+}
+
 static void files_replace(struct members *members, struct fx *fx, struct span name,
                           const struct bytes *bytes)
 {
@@ -246,7 +255,7 @@ static void files_replace(struct members *members, struct fx *fx, struct span na
         fx->failed = true;
         return;
     }
-    fx_replace(fx, DIR_CONF, name, bytes_span(bytes), members->tag);
+    files_emit(members, fx, name, bytes_span(bytes));
 }
 
 void members_write_next(struct members *members, struct fx *fx, const struct membership *membership)
@@ -277,8 +286,7 @@ static void files_back_up(struct members *members, struct fx *fx)
     char room[FILE_NAME_ROOM];
 
     if (!members->has_backup && members->config->dynamic_file.len == 0) {
-        fx_replace(fx, DIR_CONF, files_name(members, ".bak", room), members->config_text,
-                   members->tag);
+        files_emit(members, fx, files_name(members, ".bak", room), members->config_text);
     }
     members->has_backup = true;
 }

@@ -93,6 +93,8 @@ struct election {
     uint64_t resend_at_us;
     uint64_t settle_at_us;    /* WAKE_NEVER unless a quorum agrees */
     uint64_t settle_until_us; /* latest end, however many messages come */
+    struct vote settled;      /* the last proposal of this election that has had a quorum */
+    uint64_t settled_us;      /* the first `settle_at_us` for it; WAKE_NEVER if there is none */
     uint64_t grace_until_us;  /* WAKE_NEVER unless only the new membership lacks a quorum */
     int64_t avoided;          /* see election_avoid */
     uint64_t avoided_until_us;
@@ -179,6 +181,10 @@ void election_set_state(struct election *election, enum vote_state state,
 /* The epoch of the current vote becomes `epoch`: called when a learner has synchronised or a leader
  * serves. The next election is a first attempt. Source: QuorumPeer.updateElectionVote. */
 void election_set_epoch(struct election *election, int64_t epoch);
+
+/* This server serves now: make its report the output, for the caller to send to the servers without
+ * a vote. Those ask ever more rarely during an outage, and no election informs them. */
+void election_report(struct election *election);
 
 static inline void election_out_clear(struct election *election)
 {

@@ -163,6 +163,7 @@ enum err election_init(struct election *election, struct mem *mem, const struct 
         .state = VOTE_LOOKING,
         .resend_at_us = WAKE_NEVER,
         .settle_at_us = WAKE_NEVER,
+        .settled_us = WAKE_NEVER,
         .grace_until_us = WAKE_NEVER,
     };
     enum err err = election_make_tables(&made, ensemble);

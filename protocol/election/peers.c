@@ -534,6 +534,19 @@ void peers_send(struct peers *peers, struct fx *fx, uint64_t now_us, int64_t sid
     peers_plan(peers);
 }
 
+void peers_send_to_non_voters(struct peers *peers, struct fx *fx, uint64_t now_us,
+                              const struct ensemble *ensemble, struct span frame)
+{
+    for (uint32_t i = 0; i < peers->count; i++) {
+        const struct peer *peer = &peers->peers[i];
+
+        if (peer->member != NULL ? !ensemble_is_voter(ensemble, peer->sid)
+                                 : peer->state == PEER_OPEN) {
+            peers_send(peers, fx, now_us, peer->sid, frame);
+        }
+    }
+}
+
 void peers_dial_again(struct peers *peers, struct fx *fx, uint64_t now_us)
 {
     for (uint32_t i = 0; i < peers->count; i++) {

@@ -107,6 +107,9 @@ bool peers_next(struct peers *peers, struct fx *fx, int64_t *from, struct wire_v
  * there is none. Nothing is sent to this server itself, or to a stranger that has gone. */
 void peers_send(struct peers *peers, struct fx *fx, uint64_t now_us, int64_t sid,
                 struct span frame);
+/* The same for each member without a vote in `ensemble`, and for each connected stranger. */
+void peers_send_to_non_voters(struct peers *peers, struct fx *fx, uint64_t now_us,
+                              const struct ensemble *ensemble, struct span frame);
 void peers_on_time(struct peers *peers, struct fx *fx, uint64_t now_us);
 /* Call it after a file effect has failed. A failed replace drops the effects after it, so a dial
  * among them would never complete. Restarts all dials in progress. */

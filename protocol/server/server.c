@@ -330,6 +330,9 @@ static void server_on_listening(struct server *server, struct fx *fx, const stru
 {
     switch (in->listening.listener) {
     case LISTENER_QUORUM:
+        if (in->listening.handshake) {
+            zab_leader_on_handshake(&server->leader, in->mono_us);
+        }
         zab_leader_on_listening(&server->leader, in->listening.err);
         return;
     case LISTENER_OBSERVERS:
@@ -476,6 +479,9 @@ static void server_on_time(struct server *server, struct fx *fx, const struct in
             election_on_time(&server->election, fx, now_us);
             server_after_election(server, fx, in);
         }
+        if (server->inform_us != 0 && now_us >= server->inform_us) {
+            server_inform_non_voters(server, fx, now_us);
+        }
         if (server->role == ROLE_LOOKING) {
             struct server_seek seek = {.server = server, .fx = fx, .now_us = now_us};
 
@@ -484,7 +490,7 @@ static void server_on_time(struct server *server, struct fx *fx, const struct in
         }
     }
     if (now_us >= zab_leader_wake_us(&server->leader)) {
-        server->leader.login_pending = gate_table_has_accepted(&server->gate, LISTENER_QUORUM);
+        server->leader.login_pending = gate_table_has_login(&server->gate, LISTENER_QUORUM);
         zab_leader_on_time(&server->leader, fx, now_us);
     }
     if (now_us >= zab_leader_wake_us(&server->observer_master.leader)) {
@@ -493,7 +499,7 @@ static void server_on_time(struct server *server, struct fx *fx, const struct in
     if (now_us >= zab_learner_wake_us(&server->learner)) {
         zab_learner_on_time(&server->learner, fx, now_us);
     }
-    server_silence_on_time(server, now_us);
+    server_silence_on_time(server, fx, now_us);
     if (server->learner.phase == LEARNER_CONNECT && server->learner.tries > 0 &&
         peers_is_absent(&server->peers, fx, now_us, server->learner.leader)) {
         zab_learner_give_up(&server->learner, REASON_LEADER_DOWN);
@@ -505,6 +511,9 @@ static void server_set_wake(struct server *server, struct fx *fx, const struct i
     if (!server->config.standalone) {
         fx_wake(fx, peers_wake_us(&server->peers));
         fx_wake(fx, election_wake_us(&server->election));
+        if (server->inform_us != 0) {
+            fx_wake(fx, server->inform_us);
+        }
         if (election_is_settling(&server->election)) {
             fx_wake(fx, in->mono_us + PEERS_SEEK_US);
         }

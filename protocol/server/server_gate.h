@@ -83,8 +83,8 @@ void gate_table_remove(struct server *server, struct gate_entry *entry);
 /* The oldest accepted connection of the host that has the most, so that a flood displaces only
  * itself. There must be one. */
 struct gate_entry *gate_table_most_crowded(const struct server_gate *gate);
-/* Is a connection that was accepted on this kind of port still in the gate? */
-bool gate_table_has_accepted(const struct server_gate *gate, uint32_t port);
+/* Has a connection that was accepted on this kind of port begun a login that has not ended? */
+bool gate_table_has_login(const struct server_gate *gate, uint32_t port);
 /* The entry that waits for the driver's response with this tag, or NULL. */
 struct gate_entry *gate_table_find_pending(const struct server_gate *gate, uint64_t tag);
 

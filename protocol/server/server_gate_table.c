@@ -90,10 +90,12 @@ struct gate_entry *gate_table_find_pending(const struct server_gate *gate, uint6
     return entry != NULL ? entry : table_find_pending(&gate->accepted, tag);
 }
 
-bool gate_table_has_accepted(const struct server_gate *gate, uint32_t port)
+bool gate_table_has_login(const struct server_gate *gate, uint32_t port)
 {
     for (struct list *link = gate->accepted.next; link != &gate->accepted; link = link->next) {
-        if (LIST_ITEM(link, struct gate_entry, link)->port == port) {
+        const struct gate_entry *entry = LIST_ITEM(link, struct gate_entry, link);
+
+        if (entry->port == port && entry->phase == GATE_LOGIN) {
             return true;
         }
     }

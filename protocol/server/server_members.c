@@ -133,7 +133,8 @@ bool server_boot_members(struct server *server, const struct input *in)
     struct members_setup setup = {.config = &server->config,
                                   .config_text = bytes_span(&server->config_text),
                                   .boot = in,
-                                  .tag = SERVER_TAG_MEMBERS};
+                                  .tag = SERVER_TAG_MEMBERS,
+                                  .on_barrier = {server_silence_on_barrier, server}};
 
     return members_init(&server->members, server->mem, &setup, &server->config_error) == ERR_OK;
 }

@@ -28,6 +28,7 @@ static void server_set_role(struct server *server, struct fx *fx, enum server_ro
 {
     server->role = role;
     server->role_us = server->metrics.now_us;
+    server->inform_us = 0;
     fx_trace(fx, TRACE_ROLE, role,
              server->booted ? (uint64_t)store_current_epoch(server->store) : 0, 0,
              span_make(NULL, 0));
@@ -267,6 +268,17 @@ static bool server_may_resume(const struct server *server, bool authority)
            server->kept_epoch + 1;
 }
 
+void server_inform_non_voters(struct server *server, struct fx *fx, uint64_t now_us)
+{
+    struct bytes *out = fx_out(fx);
+
+    server->inform_us = 0;
+    election_report(&server->election);
+    wire_vote_put(out, &server->election.out.notice);
+    peers_send_to_non_voters(&server->peers, fx, now_us, &server->members.ensemble,
+                             fx_copy(fx, bytes_span(out)));
+}
+
 static void server_serve(struct server *server, struct fx *fx, const struct input *in)
 {
     bool authority = server->role == ROLE_LEADING || server->role == ROLE_STANDALONE;
@@ -332,6 +344,11 @@ static void server_serve(struct server *server, struct fx *fx, const struct inpu
     if (!server->config.standalone) {
         election_set_epoch(&server->election, epoch);
         server->leader.missed_deadlines = 0;
+    }
+    if (!server->config.standalone && server->election.votes) {
+        /* After a short election their own first repetition comes as soon, and by then the
+         * followers can serve as observer masters. */
+        server->inform_us = in->mono_us + server->election.timing.resend_min_us;
     }
     if (authority) {
         server_close_orphans(server, fx, in);
@@ -423,6 +440,7 @@ void server_on_vote_as_follower(struct server *server, uint64_t now_us, int64_t 
     uint64_t failed = server->election.attempts == 0 ? 0 : server->election.attempts - 1;
     uint64_t transit_us = (uint64_t)VOTE_TRANSIT_US
                           << (failed < REJOIN_SHIFT_MAX ? failed : REJOIN_SHIFT_MAX);
+    bool overdue = now_us >= server->role_us + transit_us;
     bool connecting = server->learner.phase == LEARNER_CONNECT;
 
     if (notice->state != VOTE_LOOKING || server->role != ROLE_FOLLOWING) {
@@ -435,12 +453,14 @@ void server_on_vote_as_follower(struct server *server, uint64_t now_us, int64_t 
         zab_learner_give_up(&server->learner, REASON_LEADER_CHANGED_VOTE);
         return;
     }
-    if (now_us < server->role_us + transit_us) {
-        return;
-    }
     if (from == server->follows && (connecting || server->learner.phase == LEARNER_REGISTER)) {
-        zab_learner_give_up(&server->learner, REASON_LEADER_LOOKING);
-    } else if (connecting && election_is_abandoned(&server->election, from, notice)) {
+        /* A vote of a later round cannot have been in transit since before the election. */
+        int64_t round = server->election.current.round;
+
+        if (overdue || (round != -1 && notice->election_epoch > round)) {
+            zab_learner_give_up(&server->learner, REASON_LEADER_LOOKING);
+        }
+    } else if (overdue && connecting && election_is_abandoned(&server->election, from, notice)) {
         /* The leader's repeated vote may have reached only that follower. */
         zab_learner_give_up(&server->learner, REASON_LEADER_CONNECT_TIMEOUT);
     }
@@ -466,10 +486,12 @@ static void server_trace_retired(const struct server *server, struct fx *fx, enu
 
 void server_leave(struct server *server, struct fx *fx, const struct input *in, enum reason why)
 {
-    bool broken = server->learner.tree_broken || server->learner.unlogged;
+    bool broken;
 
     ENSURE(server->role != ROLE_LOADING);
     server_trace_retired(server, fx, why);
+    zab_learner_weigh_backlog(&server->learner, fx);
+    broken = server->learner.tree_broken || server->learner.unlogged;
     if (server->role == ROLE_LEADING && server->leader.handing_over) {
         server->next_leader = server->leader.designated;
     } else if (server->learner.phase == LEARNER_LEFT && server->learner.reassigned) {

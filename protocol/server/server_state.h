@@ -82,6 +82,7 @@ struct server_confirm {
 struct server_silence {
     uint64_t length_us;  /* for how long this learner has been reading in vain */
     uint64_t counted_us; /* when that was last updated */
+    uint64_t spoke_us;   /* when it last sent the reply to a PING, or a keepalive */
 };
 
 /* server_stale.c */
@@ -144,6 +145,7 @@ struct server {
 
     struct metrics metrics;
     uint64_t role_us;    /* when the present role began */
+    uint64_t inform_us;  /* when server_inform_non_voters is due; 0: it is not */
     uint64_t look_us;    /* when the last election began */
     uint64_t lead_us;    /* when it last became an established leader */
     int64_t trace_mask;  /* gtmk, stmk */
@@ -219,6 +221,8 @@ void server_on_broken(struct server *server, struct fx *fx, const struct input *
 void server_look_again(struct server *server, struct fx *fx, const struct input *in);
 /* Send the election's pending notifications, and enter the role that it has decided. */
 void server_after_election(struct server *server, struct fx *fx, const struct input *in);
+/* Tell the servers without a vote that this voter serves. */
+void server_inform_non_voters(struct server *server, struct fx *fx, uint64_t now_us);
 /* Give up on the elected leader if this notification shows that it does not lead. */
 void server_on_vote_as_follower(struct server *server, uint64_t now_us, int64_t from,
                                 const struct wire_vote *notice);
@@ -310,7 +314,9 @@ void server_catch_up(struct server *server, struct fx *fx, const struct input *i
 /* -- server_silence.c: a leader that sends nothing -- */
 /* Bytes of the leader have arrived, or this learner could not read any until now. */
 void server_silence_restart(struct server *server, uint64_t now_us);
-void server_silence_on_time(struct server *server, uint64_t now_us);
+void server_silence_on_time(struct server *server, struct fx *fx, uint64_t now_us);
+/* The next effect is a barrier; `context` is the server. */
+void server_silence_on_barrier(void *context, struct fx *fx);
 void server_silence_set_wake(const struct server *server, struct fx *fx);
 
 /* -- server_stale.c: a learner whose disk is slower than the writes -- */

@@ -276,6 +276,7 @@ static void server_on_learner_event(struct server *server, struct fx *fx, const 
         session_touches_take(&server->touches, out);
         wire_packet_end(out, mark);
         zab_learner_send(&server->learner, fx, out);
+        server->silence.spoke_us = in->mono_us;
         return;
     case ZAB_CONFIRMED:
         server_on_confirmed(server, fx, in);

@@ -512,6 +512,8 @@ static void store_log_is_durable(struct store *store, struct fx *fx, uint64_t to
     ENSURE(store->state == STORE_READY);
     ENSURE(store->flying.last_zxid <= store->appended_zxid);
     ENSURE(store->flying.last_zxid > store->durable_zxid);
+    store->took_us[1] = store->took_us[0];
+    store->took_us[0] = metrics_now_us(store->config.metrics) - store->write_us;
     store->log->durable = store->log->size;
     store->durable_zxid = store->flying.last_zxid;
     store->events |= STORE_SYNCED;
@@ -563,6 +565,15 @@ bool store_is_settled(const struct store *store)
 {
     return store->state == STORE_READY && ring_count(&store->queue) == 0 &&
            !store_is_writing(store);
+}
+
+struct store_backlog store_get_backlog(const struct store *store)
+{
+    return (struct store_backlog){
+        .batches = store->state == STORE_READY ? ring_count(&store->queue) : 0,
+        .batch_bytes = LOG_BATCH_BYTES,
+        .batch_us = store->took_us[0] < store->took_us[1] ? store->took_us[0] : store->took_us[1],
+        .replay_bytes = store->roll_bytes};
 }
 
 /* ---- completions ---- */

@@ -156,6 +156,14 @@ int64_t store_appended_zxid(const struct store *store);
  * that is in memory. After a role has ended, a server waits for this before it votes with its last
  * zxid. */
 bool store_is_settled(const struct store *store);
+/* What it would cost to wait for that, and to reload instead. */
+struct store_backlog {
+    uint64_t batches;     /* that wait for the log, which takes one at a time */
+    uint64_t batch_bytes; /* the limit of one */
+    uint64_t batch_us;    /* the shorter of the last two writes, so that one stall does not count */
+    uint64_t replay_bytes; /* logged since the last snapshot */
+};
+struct store_backlog store_get_backlog(const struct store *store);
 
 /* ---- epochs ---- */
 

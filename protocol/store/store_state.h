@@ -225,7 +225,8 @@ struct store {
     bool append_failed; /* no memory: the next flush fails the store */
     int64_t appended_zxid, durable_zxid;
     uint64_t write_tag, sync_tag;   /* 0 once completed */
-    uint64_t write_us;              /* when they were emitted, for metrics */
+    uint64_t write_us;              /* when they were emitted */
+    uint64_t took_us[2];            /* by the last two batches */
     uint64_t roll_txns, roll_bytes; /* since the last snapshot was begun */
     uint64_t roll_txns_at, roll_bytes_at;
     bool snapshot_due;

@@ -185,6 +185,10 @@ enum err wire_learner_decode(struct span data, struct wire_learner *learner)
             result.form = LEARNER_FULL;
             result.config_version = (int64_t)peek_u64(data.at + 12);
         }
+        if (data.len >= 28 && peek_u32(data.at + 20) == WIRE_LEARNER_MAGIC) {
+            result.extended = true;
+            result.silence_ms = (int32_t)peek_u32(data.at + 24);
+        }
     }
     *learner = result;
     return ERR_OK;
@@ -193,12 +197,14 @@ enum err wire_learner_decode(struct span data, struct wire_learner *learner)
 void wire_learner_put(struct bytes *bytes, enum packet_type type, int64_t zxid,
                       const struct wire_learner *learner)
 {
-    uint8_t data[20];
+    uint8_t data[28];
     size_t len = 0;
 
     wire_set_u64(data, (uint64_t)learner->sid);
     wire_set_u32(data + 8, (uint32_t)learner->protocol_version);
     wire_set_u64(data + 12, (uint64_t)learner->config_version);
+    wire_set_u32(data + 20, WIRE_LEARNER_MAGIC);
+    wire_set_u32(data + 24, (uint32_t)learner->silence_ms);
     switch (learner->form) {
     case LEARNER_NULL:
         wire_packet_put(bytes, type, zxid, wire_null());
@@ -210,7 +216,7 @@ void wire_learner_put(struct bytes *bytes, enum packet_type type, int64_t zxid,
         len = 12;
         break;
     case LEARNER_FULL:
-        len = 20;
+        len = learner->extended ? 28 : 20;
         break;
     }
     wire_packet_put(bytes, type, zxid, span_make(data, len));

@@ -51,6 +51,12 @@ const char *wire_packet_name(int32_t type);
  * learner: this packet is a refusal. It lists sessions that the next reply does not confirm. */
 #define WIRE_CONFIRM_REFUSALS (-2)
 
+/* The zxids of two packets that only show that their sender is alive. A learner repeats the zxid of
+ * a PING in its reply, so the leader can tell that reply from others. Every leader ignores an ACK
+ * whose counter is 0, and no NEWLEADER has the epoch 0. */
+#define WIRE_KEEPALIVE_PING (-1)
+#define WIRE_KEEPALIVE_ACK  0
+
 /* Protocol version that LearnerInfo and LEADERINFO carry. */
 #define WIRE_LEARNER_VERSION 0x10000
 /* ustring that ends the snapshot stream after SNAP. */
@@ -96,7 +102,12 @@ struct wire_learner {
     int64_t sid;
     int32_t protocol_version;
     int64_t config_version; /* 0 when absent */
+    /* From release 0.9 on, {int WIRE_LEARNER_MAGIC; int silence_ms} follows the full form. Apache
+     * and earlier releases ignore it (LearnerHandler.run). */
+    bool extended;
+    int32_t silence_ms; /* the learner leaves a leader that is silent for so long; 0: syncLimit */
 };
+#define WIRE_LEARNER_MAGIC 0x54525231u
 /* ERR_FORMAT for other lengths (20 and more counts as full, as in Apache). */
 enum err wire_learner_decode(struct span data, struct wire_learner *learner);
 /* The whole packet: FOLLOWERINFO or OBSERVERINFO with zxid = acceptedEpoch << 32. */

@@ -340,9 +340,11 @@ void zab_broadcast_commit(struct zab_leader *leader, struct fx *fx, int64_t zxid
 void zab_broadcast_on_ack(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                           int64_t zxid, uint64_t now_us)
 {
+    bool moved;
+
     ENSURE(peer->phase >= ZAB_PEER_READY);
     if (zxid_counter(zxid) == 0) {
-        return; /* the second ACK of NEWLEADER */
+        return; /* the second ACK of NEWLEADER, or a keepalive */
     }
     if (zxid > leader->proposed) {
         zab_peer_blame(leader, fx, peer, REASON_ACK_NOT_PROPOSED);
@@ -353,9 +355,14 @@ void zab_broadcast_on_ack(struct zab_leader *leader, struct fx *fx, struct zab_p
     }
     /* A follower logs in order, so this ACK covers all earlier proposals. */
     peer->acked = zxid;
-    (void)zab_backlog_reach(&leader->backlog, &peer->place, zxid);
+    moved = zab_backlog_reach(&leader->backlog, &peer->place, zxid);
     zab_figures_on_ack(leader, peer);
-    zab_broadcast_commit(leader, fx, zxid, now_us);
+    if (zxid < leader->committed) {
+        zab_resync_on_lagging_ack(leader, fx, peer, moved, now_us);
+    } else {
+        peer->meter = (struct zab_meter){.runs = false};
+        zab_broadcast_commit(leader, fx, zxid, now_us);
+    }
 }
 
 void zab_leader_on_logged(struct zab_leader *leader, struct fx *fx, int64_t zxid, uint64_t now_us)

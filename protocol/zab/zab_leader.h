@@ -87,6 +87,13 @@ struct zab_twin {
     uint64_t seen_us;
 };
 
+/* The followers that the leader has disconnected to send them a snapshot (zab_resync.c). */
+struct zab_resync {
+    struct acks followers;
+    int64_t zxid;      /* its last commit at that time */
+    uint64_t until_us; /* it waits for them until then */
+};
+
 struct zab_leader {
     struct zab_deps deps;
     bool observer_master; /* it leads nothing, but serves observers */
@@ -111,7 +118,7 @@ struct zab_leader {
     uint64_t phase_deadline_us; /* of discovery, epoch ack and sync */
     uint64_t quorum_due_us;     /* from then on, a quorum must be connected; or WAKE_NEVER */
     uint32_t missed_deadlines;  /* of that kind; the server resets it when it serves */
-    bool login_pending;         /* set by the server: a learner has connected, and is logging in */
+    bool login_pending;         /* set by the server: a learner has begun its login */
     uint64_t ping_at_us;
     bool even_ping; /* the quorum of connected followers is checked at every second ping */
 
@@ -121,6 +128,7 @@ struct zab_leader {
     uint64_t next_owner;
     struct zab_twin twin;
     struct zab_faulty faulty; /* learners; kept from one leadership to the next */
+    struct zab_resync resync; /* likewise */
 
     bool handing_over;          /* commits nothing more: a reconfiguration ended its leadership */
     int64_t designated;         /* the next leader; -1 if an election decides */
@@ -205,9 +213,11 @@ void zab_leader_on_scanned(struct zab_leader *leader, struct fx *fx, uint64_t no
 /* Drop a learner for invalid input. Does nothing if it is already gone. */
 void zab_leader_refuse(struct zab_leader *leader, struct fx *fx, uint32_t conn, enum reason why);
 void zab_leader_refuse_all(struct zab_leader *leader, struct fx *fx, enum reason why);
-/* A learner has finished its SASL login. Its first packet needs another round trip, so a new leader
- * waits at least half a tick more for its quorum. */
-void zab_leader_on_login(struct zab_leader *leader, uint64_t now_us);
+/* A TLS handshake on the quorum port has made progress, or a SASL login has ended. The learner's next
+ * bytes need another round trip, so a new leader's wait for its quorum begins again. */
+void zab_leader_on_handshake(struct zab_leader *leader, uint64_t now_us);
+/* Call it directly before a barrier: the learners that would not wait for it get pings meanwhile. */
+void zab_leader_keep_alive(const struct zab_leader *leader, struct fx *fx);
 /* Check deadlines, send pings and continue streams. */
 void zab_leader_on_time(struct zab_leader *leader, struct fx *fx, uint64_t now_us);
 uint64_t zab_leader_wake_us(const struct zab_leader *leader);

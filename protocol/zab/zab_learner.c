@@ -7,6 +7,7 @@
 #include "protocol/wire/wire_quorum.h"
 #include "protocol/zab/zab_adopt.h"
 #include "protocol/zab/zab_dial.h"
+#include "protocol/zab/zab_resync.h"
 #include "tree/txn.h"
 
 static uint64_t learner_tick_us(const struct zab_learner *learner)
@@ -116,6 +117,7 @@ void zab_learner_start(struct zab_learner *learner, struct fx *fx, uint64_t now_
     learner->throttled = false;
     learner->connected = false;
     learner->dialing = false;
+    learner->was_refused = false;
     learner->displaced = false;
     learner->reassigned = false;
     learner->next_leader = -1;
@@ -188,15 +190,42 @@ void zab_learner_forward(struct zab_learner *learner, struct fx *fx, const struc
     }
 }
 
+/* ---- a backlog in memory ---- */
+
+/* Reloading reads the log since the last snapshot. This many bytes in a microsecond suit a disk that
+ * is slow, because the server has no measurement of its reads. */
+#define REPLAY_BYTES_PER_US 32u
+
+void zab_learner_weigh_backlog(struct zab_learner *learner, struct fx *fx)
+{
+    const struct store_backlog backlog = store_get_backlog(learner->deps.store);
+    const struct zab_pace pace = {
+        .bytes = backlog.batch_bytes, .us = backlog.batch_us, .gap_us = backlog.batch_us};
+    const uint64_t replay_us = backlog.replay_bytes / REPLAY_BYTES_PER_US;
+    const uint64_t backlog_us = backlog.batches * backlog.batch_us;
+
+    if (learner->phase != LEARNER_LEFT || learner->tree_broken || backlog_us <= replay_us ||
+        !learner->deps.config->resync_needed_followers ||
+        backlog_us - replay_us <= zab_resync_us(learner->deps.config, *learner->deps.tree, &pace)) {
+        return;
+    }
+    fx_trace(fx, TRACE_DISCARDS, (uint64_t)store_durable_zxid(learner->deps.store),
+             backlog_us / 1000u, 0, span_make(NULL, 0));
+    learner->unlogged = true;
+    learner->wants_all = true; /* a DIFF would bring the same backlog again */
+}
+
 /* ---- registration ---- */
 
 void zab_learner_on_opened(struct zab_learner *learner, struct fx *fx, uint64_t now_us)
 {
-    struct wire_learner info = {.form = LEARNER_FULL,
-                                .sid = learner->deps.sid,
-                                .protocol_version = WIRE_LEARNER_VERSION,
-                                .config_version =
-                                    (int64_t)learner->deps.ensemble->committed->version};
+    struct wire_learner info = {
+        .form = LEARNER_FULL,
+        .sid = learner->deps.sid,
+        .protocol_version = WIRE_LEARNER_VERSION,
+        .config_version = (int64_t)learner->deps.ensemble->committed->version,
+        .extended = true,
+        .silence_ms = (int32_t)(config_leader_silence_us(learner->deps.config) / 1000u)};
     struct bytes *out;
 
     if (learner->phase != LEARNER_CONNECT) {
@@ -230,8 +259,14 @@ static bool learner_keeps_snapshot(const struct zab_learner *learner, uint64_t n
 
 void zab_learner_on_closed(struct zab_learner *learner, struct fx *fx, uint64_t now_us)
 {
+    learner->was_refused = learner->was_refused || (learner->dialing && learner->master == -1);
     learner->connected = false;
     learner->dialing = false;
+    if (learner->phase == LEARNER_REGISTER && !learner->was_refused) {
+        /* A proxy accepts a connection that its target refuses, and then closes it. */
+        zab_link_drop(&learner->wire);
+        learner->phase = LEARNER_CONNECT;
+    }
     if (learner->phase == LEARNER_CONNECT) {
         learner_leave_if(learner, zab_dial_failed(learner, fx, now_us));
     } else if (!learner_keeps_snapshot(learner, now_us)) {
@@ -259,6 +294,21 @@ static int32_t learner_state_epoch(const struct store *store)
     return (int32_t)(promised < 0 ? store_current_epoch(store) : zxid_epoch(promised));
 }
 
+/* A promise forbids acknowledgements in earlier epochs, and an observer without a pending vote gives
+ * none that count. So only its history limits the leaders that it may follow. */
+static int64_t learner_least_epoch(const struct zab_learner *learner)
+{
+    const struct store *store = learner->deps.store;
+    const int64_t last = history_last_zxid(learner->deps.history);
+
+    if (!learner->observer || ensemble_is_voter(learner->deps.ensemble, learner->deps.sid) ||
+        !store_is_trusted(store)) {
+        return store_accepted_epoch(store);
+    }
+    return zxid_epoch(last) > store_current_epoch(store) ? zxid_epoch(last)
+                                                         : store_current_epoch(store);
+}
+
 static void learner_on_leaderinfo(struct zab_learner *learner, struct fx *fx,
                                   const struct wire_packet *packet)
 {
@@ -271,7 +321,7 @@ static void learner_on_leaderinfo(struct zab_learner *learner, struct fx *fx,
         learner_leave(learner, REASON_EXPECTED_LEADERINFO);
         return;
     }
-    if (epoch < store_accepted_epoch(store)) {
+    if (epoch < learner_least_epoch(learner)) {
         learner_leave(learner, REASON_LEADER_EPOCH_LOWER);
         return;
     }

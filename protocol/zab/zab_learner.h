@@ -1,7 +1,8 @@
 /* zab_learner.h - a server that follows or observes: registration, synchronisation, broadcast.
  *
  *   CONNECT       dials the leader
- *   REGISTER      FOLLOWERINFO or OBSERVERINFO sent; LEADERINFO is awaited
+ *   REGISTER      FOLLOWERINFO or OBSERVERINFO sent; LEADERINFO is awaited; a closed connection
+ *                 leads back to CONNECT
  *   SYNC_START    ACKEPOCH sent; the leader chooses DIFF, TRUNC or SNAP
  *   TRUNCATE      TRUNC: until the store has cut the log and loaded what is left
  *   STREAM        SNAP: until the whole tree has come,
@@ -70,7 +71,8 @@ struct zab_learner {
     uint32_t conn_count;
     struct zab_link wire; /* while connected */
     bool dialing, connected, throttled;
-    uint32_t tries; /* connection attempts made */
+    bool was_refused; /* a dial of this leader has failed, so no proxy answers in its place */
+    uint32_t tries;   /* connection attempts made */
     uint64_t retry_at_us;
     uint64_t give_up_us;  /* of all connection attempts together */
     uint64_t deadline_us; /* deadline for the next packet */
@@ -118,6 +120,10 @@ void zab_learner_give_up(struct zab_learner *learner, enum reason why);
 /* Call this once when the role ends. Returns the time before which this server should not join the
  * same leader again. May emit TRACE_PEER_FAULTY. */
 uint64_t zab_learner_back_off(struct zab_learner *learner, struct fx *fx, uint64_t now_us);
+/* Call this when the role ends. The log may need a long time for the proposals that wait for it, and
+ * none of those is acknowledged. If a snapshot is much faster, this sets `unlogged`, so that the
+ * owner discards them as a crash would, and requests SNAP from the next leader. */
+void zab_learner_weigh_backlog(struct zab_learner *learner, struct fx *fx);
 bool zab_learner_owns(const struct zab_learner *learner, uint32_t conn);
 /* In phase CONNECT: the host name that is being dialed; empty if that server has been removed. */
 struct span zab_learner_dialed_host(const struct zab_learner *learner);

@@ -155,6 +155,27 @@ void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent)
     }
 }
 
+void zab_link_keep_alive(const struct zab_link *link, struct fx *fx, enum packet_type type,
+                         int64_t zxid, uint64_t limit_us)
+{
+    const uint64_t tick_us = config_us(link->config->tick_ms);
+    const uint64_t sync_us = tick_us * (uint64_t)link->config->sync_ticks;
+    struct bytes *out;
+
+    if (limit_us == 0 || limit_us >= sync_us) {
+        return;
+    }
+    out = fx_out(fx);
+    wire_packet_put(out, type, zxid, span_make(NULL, 0));
+    fx->failed = fx->failed || out->failed;
+    fx_emit(fx, (struct effect){.kind = FX_SEND,
+                                .conn = link->conn,
+                                .tell_drained = SEND_KEEPALIVE,
+                                .every_us = tick_us / 2,
+                                .times = (sync_us - limit_us) / (tick_us / 2),
+                                .bytes = fx_copy(fx, bytes_span(out))});
+}
+
 void zab_link_fence(struct zab_link *link)
 {
     link->fence = link->held.pushed;

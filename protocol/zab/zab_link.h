@@ -14,6 +14,7 @@
 
 #include "base/step.h"
 #include "protocol/config/config.h"
+#include "protocol/wire/wire_quorum.h"
 #include "protocol/zab/zab_queue.h"
 
 struct zab_link {
@@ -47,6 +48,11 @@ void zab_link_send_txn(struct zab_link *link, struct fx *fx, const struct splice
                        struct history *history);
 /* Send them before the held ones, unless one of those is behind a fence. */
 void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent);
+/* Call it directly before a barrier. The peer gives up after `limit_us` of silence, so the driver
+ * repeats this empty packet meanwhile, until the peer's wait would exceed syncLimit. Does nothing if
+ * `limit_us` is 0. */
+void zab_link_keep_alive(const struct zab_link *link, struct fx *fx, enum packet_type type,
+                         int64_t zxid, uint64_t limit_us);
 /* No packet will overtake those that were sent so far. */
 void zab_link_fence(struct zab_link *link);
 bool zab_link_is_fenced(const struct zab_link *link);

@@ -7,6 +7,7 @@
 #include "protocol/wire/wire_quorum.h"
 #include "protocol/zab/zab_leader.h"
 #include "protocol/zab/zab_link.h"
+#include "protocol/zab/zab_resync.h"
 #include "tree/image.h"
 
 enum zab_peer_phase {
@@ -43,6 +44,14 @@ struct zab_delivery {
     uint64_t reported_us;         /* in the last TRACE_LAGS */
 };
 
+/* Measures the pace of a follower that is behind the commits (zab_resync.c). */
+struct zab_meter {
+    struct zab_pace pace; /* of the last measurement; its `bytes` are 0 if there is none */
+    bool runs;
+    uint64_t since_us, since_bytes; /* the start of the present one */
+    uint64_t acked_us, gap_us;      /* its last ACK, and its longest wait for one */
+};
+
 struct zab_peer {
     struct list link;
     uint32_t conn;
@@ -50,6 +59,7 @@ struct zab_peer {
     uint64_t owner;
     enum zab_peer_phase phase;
     bool observer;
+    bool extended; /* it is of release 0.9 or later; see struct wire_learner */
     int64_t sid;
     struct acks bits;       /* see zab_reconfig_bits */
     int64_t accepted_epoch; /* from its INFO */
@@ -62,7 +72,9 @@ struct zab_peer {
     int64_t early;        /* last one acknowledged before NEWLEADER was */
     uint64_t deadline_us; /* for its next packet, or for progress of a transfer */
     uint64_t heard_us;
-    uint64_t waits_since_us; /* since when it gets no response (zab_twins.c); 0 if it does */
+    uint64_t silence_limit_us; /* that it has announced; 0: none */
+    uint64_t silent_pings;     /* regular pings since its last byte */
+    uint64_t waits_since_us;   /* since when it gets no response (zab_twins.c); 0 if it does */
 
     struct image_writer *image; /* ZAB_PEER_SNAP */
     uint64_t catch_up_bytes; /* of an observer: unsent output that is due to its synchronisation */
@@ -79,6 +91,7 @@ struct zab_peer {
     struct zab_lag lag;
     struct zab_backlog_place place; /* of `acked`; before the first ACK, its starting point */
     struct zab_delivery delivery;
+    struct zab_meter meter;
 
     struct zab_peer_figures figures;
 };
@@ -123,6 +136,22 @@ void zab_lag_report(const struct zab_leader *leader, struct fx *fx, struct zab_p
 bool zab_lag_exceeds_size_limit(const struct zab_leader *leader, const struct zab_peer *peer);
 /* Only without lag files: drop the learners that are too far behind leader->commit_place. */
 void zab_lag_drop_distant(struct zab_leader *leader, struct fx *fx);
+
+/* zab_resync.c. An ACK of a follower that is behind the commits has `moved` its place, or not. This may drop
+ * any follower. */
+void zab_resync_on_lagging_ack(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
+                               bool moved, uint64_t now_us);
+/* Has it returned from such a drop, and does it still need its snapshot? */
+bool zab_resync_is_due(const struct zab_leader *leader, const struct zab_peer *peer,
+                       uint64_t now_us);
+
+/* zab_silence.c */
+void zab_silence_on_info(const struct zab_leader *leader, struct zab_peer *peer,
+                         const struct wire_learner *learner);
+/* A regular ping is sent, unlike the one that begins a hand-over. */
+void zab_silence_on_ping(struct zab_leader *leader);
+/* Is there a quorum without the followers that have been silent for their announced limit? */
+bool zab_silence_spares_quorum(const struct zab_leader *leader);
 
 /* zab_twins.c. Must this learner, which has just given its id, wait because another one with the
  * same id is served, or because the leader backs off from it? */

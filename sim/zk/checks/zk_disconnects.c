@@ -534,6 +534,13 @@ static void on_retired(struct zk_run *zk, uint32_t process, const struct effect 
     }
 }
 
+/* The server reloads its tree, because that may contain proposals which it discards. */
+static void on_discards(struct zk_run *zk, uint32_t process, const struct effect *effect)
+{
+    (void)effect;
+    disconnects_server_of(zk, process)->failover.must_keep = false;
+}
+
 static void on_serving(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     (void)effect;
@@ -573,6 +580,7 @@ const struct zk_family zk_disconnects_family = {
     .client_bytes = sizeof(struct disconnects_client),
     .on_trace = {[TRACE_RETIRED] = on_retired,
                  [TRACE_SERVING] = on_serving,
+                 [TRACE_DISCARDS] = on_discards,
                  [TRACE_READ_ONLY] = on_serving,
                  [TRACE_DISK_ERROR] = on_disk_error,
                  [TRACE_CLIENT_CUT] = on_cut,

@@ -161,7 +161,8 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
         zk_text_zxid(&text, server->durable);
         zk_fail(zk, ZK_CHECK_ACK_DURABLE, &text);
     }
-    if (epoch < server->accepted_durable) {
+    /* A promise binds only acknowledgements that count for a quorum. */
+    if (epoch < server->accepted_durable && !zk_is_observer(zk, process)) {
         zk_text_begin(zk, &text, room, process);
         text_format(&text,
                     " follows a leader older than its acceptedEpoch, going back from epoch %" PRId64

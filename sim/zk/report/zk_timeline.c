@@ -695,6 +695,14 @@ static void tell_stale(struct timeline *timeline)
     say(timeline, GUEST_SAY_ROLE);
 }
 
+static void tell_discard(struct timeline *timeline)
+{
+    put_number(timeline, "discards the proposals that wait for its log, which would take ",
+               (int64_t)timeline->effect->b);
+    put(timeline, "ms");
+    say(timeline, GUEST_SAY_ROLE);
+}
+
 static void tell_spill(struct timeline *timeline)
 {
     put_server(timeline, "begins a lag file for ", (int64_t)timeline->effect->a);
@@ -753,6 +761,9 @@ static bool tell_role(struct timeline *timeline)
         return true;
     case TRACE_STALE:
         tell_stale(timeline);
+        return true;
+    case TRACE_DISCARDS:
+        tell_discard(timeline);
         return true;
     case TRACE_SPILLS:
         tell_spill(timeline);

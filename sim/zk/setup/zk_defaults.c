@@ -13,11 +13,16 @@ static const struct {
     const char *until; /* the last release that behaved like this */
     const char *key, *value;
 } changes[] = {
-    {"0.1", "leader.maxTimeToWaitForEpoch", "-1"},    {"0.1", "terrarium.keepClients", "false"},
-    {"0.2", "terrarium.confirmHeartbeats", "false"},  {"0.3", "terrarium.strictLeases", "true"},
-    {"0.3", "terrarium.overlapEpochWrites", "false"}, {"0.6", "terrarium.validateQuotas", "false"},
-    {"0.6", "terrarium.lagFileBytes", "0"},           {"0.7", "terrarium.leaderSilenceMs", "-1"},
+    {"0.1", "leader.maxTimeToWaitForEpoch", "-1"},
+    {"0.1", "terrarium.keepClients", "false"},
+    {"0.2", "terrarium.confirmHeartbeats", "false"},
+    {"0.3", "terrarium.strictLeases", "true"},
+    {"0.3", "terrarium.overlapEpochWrites", "false"},
+    {"0.6", "terrarium.validateQuotas", "false"},
+    {"0.6", "terrarium.lagFileBytes", "0"},
+    {"0.7", "terrarium.leaderSilenceMs", "-1"},
     {"0.7", "terrarium.serveStaleData", "true"},
+    {"0.8", "terrarium.resyncNeededFollowers", "false"},
 };
 
 /* Does the text of config= set `key`, with or without Apache's prefix? */
