@@ -175,7 +175,8 @@ _Static_assert(ZK_CHECKS <= 64, "a set of checks has 64 bits");
     X(DISCONNECTS, disconnects)     \
     X(TAKEOVERS, takeovers)         \
     X(HEARTBEATS, heartbeats)       \
-    X(UPSTREAM, upstream)
+    X(UPSTREAM, upstream)           \
+    X(DOWNSTREAM, downstream)
 
 enum zk_family_id {
 #define X(NAME, name) ZK_FAMILY_##NAME,

@@ -168,6 +168,7 @@ static const struct random_rarity rarities[] = {
     {ROW(RARE_KINDS), RARE_CALM, .weight = 8, BIT(CALM), {ROW(THEME)}},
     {ROW(RARE_KINDS), RARE_NAMES, .weight = 1, BIT(NAMES), {ROW(NAMES)}},
     {ROW(RARE_KINDS), RARE_PLANNED, .weight = 1, BIT(PLANNED), {ROW(PLANNED)}},
+    {ROW(RARE_KINDS), RARE_TUNNELS, .weight = 1, BIT(TUNNELS), {ROW(TUNNELS)}},
     {ROW(SASL_CHOICE), .weight = 2, BIT(SASL), {ROW(SASL), ROW(SASL_SETTINGS)}},
     {ROW(RECIPES), .weight = 1, .details = {ROW(RECIPES)}},
     {ROW(MIXED), .weight = 3, .details = {ROW(MIXED_FEATURES)}},

@@ -342,6 +342,10 @@ static const struct theme {
     {fuzz_write_readers, 1, 3, 3, THEME_USUAL},
     {fuzz_write_lasting_fault, 3, 5, 3, THEME_USUAL},
     {fuzz_write_slow_logs, 3, 5, 3, THEME_USUAL},
+    {fuzz_write_distant, 3, 5, 1, THEME_USUAL},
+    {fuzz_write_needed_followers, 3, 5, 2, THEME_USUAL},
+    {fuzz_write_long_sync_limit, 3, 5, 2, THEME_USUAL},
+    {fuzz_write_long_outage, 3, 5, 1, THEME_USUAL},
 };
 
 static uint64_t weight_of(const struct theme *theme, uint32_t asked)
@@ -418,6 +422,9 @@ void fuzz_write_calm(struct fuzz *fuzz)
     fuzz->own_members = fuzz_is_set(fuzz, "reconfigEnabled") || fuzz_is_set(fuzz, "group.1");
     fuzz->config->keeps_values = fuzz->exact; /* its expectations depend on them */
     fuzz_choose_settings(fuzz);
+    fuzz_enter(fuzz, WORLD_SETUP);
+    fuzz_write_part(fuzz, PART_TUNNELS);
+    fuzz_enter(fuzz, WORLD_TIMELINE);
     if (fuzz->exact) {
         fuzz_add(fuzz, WORLD_RECOVERY, "at +0s    end\nrun       400s\n");
     } else {

@@ -44,7 +44,8 @@
     X(SASL, "sasl")                       /* not a fault: logins, and ACLs that name users */ \
     X(HOLDER, "holder")                   /* a client with an ephemeral node is cut off */    \
     X(PRESSURE, "pressure") /* not a fault: tiny buffers, and clients that read slowly */     \
-    X(CHAIN, "chain")       /* each fault hits the recovery from the one before */
+    X(CHAIN, "chain")       /* each fault hits the recovery from the one before */            \
+    X(TUNNELS, "tunnels")   /* proxies, and handshakes before the first byte */
 
 enum {
     KIND_LAST_COMMON = FAULT_KINDS - 1,
@@ -69,7 +70,7 @@ _Static_assert(KIND_COUNT < KINDS_MAX, "a set has a bit for each kind");
 /* Rare features, which are chosen separately from the faults. */
 #define KINDS_RARE                                                                         \
     (BIT(SETTINGS) | BIT(RARE_LOAD) | BIT(ALONE) | BIT(DECAY) | BIT(CALM) | BIT(PLANNED) | \
-     BIT(NAMES) | BIT(SASL) | BIT(HOLDER) | BIT(PRESSURE) | BIT(CHAIN))
+     BIT(NAMES) | BIT(SASL) | BIT(HOLDER) | BIT(PRESSURE) | BIT(CHAIN) | BIT(TUNNELS))
 
 /* What a theme may get in addition. */
 #define KINDS_ADDED                                                                  \
@@ -99,6 +100,7 @@ enum rare {
     RARE_HOLDER,
     RARE_PRESSURE,
     RARE_CHAIN,
+    RARE_TUNNELS,
     RARE_COUNT
 };
 
@@ -336,6 +338,13 @@ void fuzz_put_lag_fault(struct fuzz *fuzz);
 /* Calm worlds in which one server waits for another: zk_fuzz_links.c. */
 void fuzz_write_narrow_link(struct fuzz *fuzz);
 void fuzz_write_lasting_fault(struct fuzz *fuzz);
+/* Proxies and handshakes, in any world and as a theme: zk_fuzz_tunnels.c. */
+void fuzz_write_tunnels(void *context);
+void fuzz_write_distant(struct fuzz *fuzz);
+/* Calm worlds in which waiting could take minutes: zk_fuzz_patience.c. */
+void fuzz_write_needed_followers(struct fuzz *fuzz);
+void fuzz_write_long_sync_limit(struct fuzz *fuzz);
+void fuzz_write_long_outage(struct fuzz *fuzz);
 /* Transactions that are delayed between the servers: zk_fuzz_delays.c. */
 void fuzz_write_backlog(struct fuzz *fuzz);
 void fuzz_write_lagging(struct fuzz *fuzz);

@@ -19,7 +19,7 @@ static const uint8_t first_kinds[] = {
     KIND_DAMAGE,    KIND_CLOCK_JUMP, KIND_CLOCK_DRIFT, KIND_CLOCK_STOPS, KIND_MEMORY};
 
 static const struct fault_profile profiles[ZK_FUZZ_PROFILES] = {
-    [ZK_FUZZ_NETWORK] = {IN_NETWORK, BIT(HOLDER) | BIT(CHAIN)},
+    [ZK_FUZZ_NETWORK] = {IN_NETWORK, BIT(HOLDER) | BIT(CHAIN) | BIT(TUNNELS)},
     [ZK_FUZZ_CRASH] = {IN_CRASH, BIT(CHAIN)},
     [ZK_FUZZ_DISK] = {IN_DISK | IN_LOSS, BIT(CHAIN)},
     [ZK_FUZZ_CLOCK] = {IN_CLOCK, 0},
@@ -65,6 +65,7 @@ static const struct {
     [RARE_CALM] = {KIND_CALM, 1, 2},         [RARE_NAMES] = {KIND_NAMES, 1, 8},
     [RARE_PLANNED] = {KIND_PLANNED, 1, 6},   [RARE_HOLDER] = {KIND_HOLDER, 3, 4},
     [RARE_PRESSURE] = {KIND_PRESSURE, 1, 4}, [RARE_CHAIN] = {KIND_CHAIN, 1, 2},
+    [RARE_TUNNELS] = {KIND_TUNNELS, 1, 4},
 };
 
 kind_set fuzz_kinds_in(uint32_t common)
@@ -137,7 +138,7 @@ static kind_set fit_to_theme(struct fuzz *fuzz, kind_set kinds)
     if ((kinds & ~fuzz->ask->omit & BIT(CALM)) == 0) {
         return kinds;
     }
-    return kinds & (BIT(CALM) | BIT(SETTINGS) | (disturbed ? KINDS_ADDED : 0));
+    return kinds & (BIT(CALM) | BIT(SETTINGS) | BIT(TUNNELS) | (disturbed ? KINDS_ADDED : 0));
 }
 
 void fuzz_choose_kinds(struct fuzz *fuzz)

@@ -47,6 +47,7 @@ enum {
     X(MIXED, "mixed", .items = RANDOM_ITEMS_MAX, .write = fuzz_write_mixed)                        \
     X(QUERIES, "queries", .unless = FUZZ_COMMANDS, .write = write_queries)                         \
     X(NAMES, "names", .needs = BIT(NAMES), .write = fuzz_write_names)                              \
+    X(TUNNELS, "tunnels", .needs = BIT(TUNNELS), .write = fuzz_write_tunnels)                      \
     X(JOINERS, "joiners", .when = FUZZ_JOINERS, .write = fuzz_write_joiners)                       \
     X(PLANNED, "planned", .items = FUZZ_PLANNED_MOST, .needs = BIT(PLANNED),                       \
       .write = fuzz_write_planned)                                                                 \

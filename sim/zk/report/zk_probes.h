@@ -47,6 +47,8 @@
     X(LAG_IN_ORDER, "an ordered reply to CONFIRM waits behind lag files", NULL)             \
     X(SNAP_OUTDATED, "a snapshot transfer needs too many copies", NULL)                     \
     X(LEADER_SILENT, "a learner leaves a silent leader before syncLimit", NULL)             \
+    X(FOLLOWERS_SILENT, "a leader leaves silent followers before syncLimit", NULL)          \
+    X(NEEDED_FOLLOWER, "a needed follower gets a snapshot instead of its backlog", NULL)    \
     X(FRESH_AGAIN, "a learner with a slow disk catches up and serves clients again", NULL)  \
     X(PRESSED_ELECTION, "a server looks for a leader while a client is under back pressure", NULL)
 
@@ -57,7 +59,7 @@ enum zk_milestone {
     ZK_MILESTONES
 };
 
-#define ZK_PROBES (TRACE_COUNT + 316u)
+#define ZK_PROBES (TRACE_COUNT + 318u)
 /* The name of the probe; returns why thousands of random worlds may not reach it, or NULL. */
 const char *zk_probe_name(uint32_t probe, struct text *name);
 
