@@ -1,13 +1,14 @@
 /* tls.h - TLS with OpenSSL on memory buffers; the caller does the socket I/O.
  *
  * A context is built from the files of one configuration (ssl.* or ssl.quorum.*); each connection
- * has a session of a context. The driver gives a session the bytes that it has read (tls_feed),
- * calls tls_read, and sends the output of tls_take and tls_seal. Source: Apache X509Util,
+ * has a session of a context. The driver gives a session the bytes that it has read (tls_read), and
+ * sends the output of tls_take and tls_seal. Source: Apache X509Util,
  * ClientX509Util, QuorumX509Util, ZKTrustManager. */
 #ifndef LIVE_TLS_H
 #define LIVE_TLS_H
 
 #include "base/bytes.h"
+#include "base/splice.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -99,17 +100,22 @@ enum tls_state {
     TLS_ENDED,  /* the peer has closed it (close_notify) */
     TLS_FAILED, /* see tls_why */
 };
-/* Pass in bytes received from the peer. Returns false if out of memory. */
+/* Copy bytes received from the peer, for a later tls_handshake or tls_read. Returns false if out of
+ * memory. */
 bool tls_feed(struct tls *tls, struct span bytes);
 /* Continue a handshake that has neither completed nor failed. Any thread may call this. */
 enum tls_state tls_handshake(struct tls *tls);
-/* Continue the handshake; once it is done, append the decrypted bytes to `plain`. */
-enum tls_state tls_read(struct tls *tls, struct bytes *plain);
+/* Continue the handshake; once it is done, append the decrypted bytes to `plain`. The input is what
+ * was fed, and then `received`, which is needed only during the call. */
+enum tls_state tls_read(struct tls *tls, struct span received, struct bytes *plain);
 /* Has the handshake completed? Remains true after the session ends or fails, which the same input
  * that completed the handshake may cause. */
 bool tls_was_open(const struct tls *tls);
-/* Encrypt `bytes` and append them to `out`; false when the session is broken. */
+/* Append the output of tls_take to `out`, and then the encrypted `bytes`. False: the session is
+ * broken, also if `out` has failed. */
 bool tls_seal(struct tls *tls, struct span bytes, struct bytes *out);
+/* The same for a message in parts, which are encrypted where they are. */
+bool tls_seal_spliced(struct tls *tls, const struct spliced *message, struct bytes *out);
 /* Append the pending TLS protocol output: handshake messages and alerts. */
 void tls_take(struct tls *tls, struct bytes *out);
 /* Append a close_notify. */

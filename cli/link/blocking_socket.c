@@ -132,7 +132,7 @@ short blocking_socket_events(const struct blocking_socket *conn)
 /* Decrypt `bytes` of the server; the plain text is appended to `in`. */
 static enum blocking_socket_result conn_unseal(struct blocking_socket *conn, struct span bytes)
 {
-    enum tls_state state = tls_feed(conn->tls, bytes) ? tls_read(conn->tls, &conn->in) : TLS_FAILED;
+    enum tls_state state = tls_read(conn->tls, bytes, &conn->in);
 
     tls_take(conn->tls, &conn->out);
     conn->open = conn->open || state == TLS_OPEN;

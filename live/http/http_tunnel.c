@@ -194,7 +194,7 @@ static void tunnel_fail(struct http_tunnel *tunnel)
 /* Act on the bytes that the session was fed. False: the tunnel is closed. */
 static bool tunnel_decrypt(struct http_tunnel *tunnel)
 {
-    enum tls_state state = tls_read(tunnel->tls, &tunnel->library.out);
+    enum tls_state state = tls_read(tunnel->tls, span_make(NULL, 0), &tunnel->library.out);
 
     tls_take(tunnel->tls, &tunnel->client.out);
     if (state == TLS_FAILED) {

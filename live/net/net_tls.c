@@ -128,26 +128,14 @@ void net_tls_begin(struct live_conn *conn, const char *host)
         live_no_memory(live);
     }
     bytes_clear(&live->plain);
-    if (tls_read(conn->tls, &live->plain) == TLS_FAILED) {
+    if (tls_read(conn->tls, span_make(NULL, 0), &live->plain) == TLS_FAILED) {
         net_tls_fail(conn, tls_why(conn->tls));
         return;
     }
     net_flush_conn(conn);
 }
 
-void net_tls_read(struct live_conn *conn, struct span bytes)
-{
-    if (!tls_feed(conn->tls, bytes)) {
-        live_no_memory(conn->live);
-    }
-    if (tls_was_open(conn->tls)) {
-        net_tls_continue(conn);
-    } else {
-        net_handshake_queue(conn);
-    }
-}
-
-void net_tls_continue(struct live_conn *conn)
+static void net_tls_decrypt(struct live_conn *conn, struct span received)
 {
     struct live *live = conn->live;
     uint32_t number = conn->number;
@@ -158,7 +146,7 @@ void net_tls_continue(struct live_conn *conn)
     if (live->plain.failed) {
         live_no_memory(live);
     }
-    state = tls_read(conn->tls, &live->plain);
+    state = tls_read(conn->tls, received, &live->plain);
     net_flush_conn(conn);
     if (tls_was_open(conn->tls) && !conn->open) {
         net_opened(conn);
@@ -181,4 +169,20 @@ void net_tls_continue(struct live_conn *conn)
     } else if (state == TLS_ENDED) {
         net_lost(conn, ERR_OK);
     }
+}
+
+void net_tls_read(struct live_conn *conn, struct span bytes)
+{
+    if (tls_was_open(conn->tls)) {
+        net_tls_decrypt(conn, bytes);
+    } else if (tls_feed(conn->tls, bytes)) {
+        net_handshake_queue(conn);
+    } else {
+        live_no_memory(conn->live);
+    }
+}
+
+void net_tls_continue(struct live_conn *conn)
+{
+    net_tls_decrypt(conn, span_make(NULL, 0));
 }

@@ -25,12 +25,14 @@ struct net_write {
 };
 
 /* Under load, a connection to another server needs a large buffer in every turn. Growing a new one
- * each time would copy its output twice more. */
+ * each time would copy its output twice more. Large TLS replies need one too, but only until
+ * they are written, so all clients can share it. */
 static void net_release(struct live_conn *conn, struct bytes *buffer)
 {
     struct live *live = conn->live;
+    bool shared = !conn->client || buffer == &conn->sealed;
 
-    if (!conn->client && buffer->room > LIVE_READ_BYTES / 4 && buffer->room <= NET_SPARE_BYTES &&
+    if (shared && buffer->room > LIVE_READ_BYTES / 4 && buffer->room <= NET_SPARE_BYTES &&
         live->spare_output_count < LIVE_SPARE_OUTPUTS) {
         bytes_clear(buffer);
         live->spare_outputs[live->spare_output_count++] = *buffer;
@@ -40,12 +42,17 @@ static void net_release(struct live_conn *conn, struct bytes *buffer)
     }
 }
 
+static void net_take_spare(struct live *live, struct bytes *buffer)
+{
+    if (buffer->room == 0 && live->spare_output_count > 0) {
+        *buffer = live->spare_outputs[--live->spare_output_count];
+    }
+}
+
 static void net_reuse(struct live_conn *conn, struct bytes *buffer)
 {
-    struct live *live = conn->live;
-
-    if (buffer->room == 0 && !conn->client && live->spare_output_count > 0) {
-        *buffer = live->spare_outputs[--live->spare_output_count];
+    if (!conn->client) {
+        net_take_spare(conn->live, buffer);
     }
 }
 
@@ -198,7 +205,6 @@ static struct bytes *net_seal(struct live_conn *conn)
     }
     net_reuse(conn, &conn->sealed);
     tls_seal(conn->tls, bytes_span(&conn->out), &conn->sealed);
-    tls_take(conn->tls, &conn->sealed);
     if (conn->sealed.failed) {
         live_no_memory(conn->live);
     }
@@ -247,18 +253,22 @@ static size_t net_try_write(struct live_conn *conn, const struct spliced *output
     return written < 0 ? 0 : (size_t)written;
 }
 
-bool net_write_loans(struct live_conn *conn)
+static void net_return_loans(struct live_conn *conn)
 {
-    struct spliced output = {bytes_span(&conn->out), conn->loans, conn->loan_count};
-    struct bytes rest;
-
-    bytes_init(&rest, &conn->live->own.mem);
-    spliced_put(&output, net_try_write(conn, &output), &rest);
-    conn->responded = true;
-    conn->flushed += spliced_len(&output);
     conn->loan_count = 0;
     list_take(&conn->dirty);
     net_clear(conn, &conn->out);
+}
+
+static bool net_write_plain_loans(struct live_conn *conn, const struct spliced *output)
+{
+    struct bytes rest;
+
+    bytes_init(&rest, &conn->live->own.mem);
+    spliced_put(output, net_try_write(conn, output), &rest);
+    conn->responded = true;
+    conn->flushed += spliced_len(output);
+    net_return_loans(conn);
     if (rest.failed) {
         return false;
     }
@@ -267,6 +277,27 @@ bool net_write_loans(struct live_conn *conn)
     }
     net_check_drained(conn);
     return true;
+}
+
+/* Once the output is encrypted, nothing refers to the loans, however little the socket accepts. */
+static bool net_write_sealed_loans(struct live_conn *conn, const struct spliced *output)
+{
+    net_take_spare(conn->live, &conn->sealed);
+    tls_seal_spliced(conn->tls, output, &conn->sealed);
+    net_return_loans(conn);
+    if (conn->sealed.failed) {
+        return false;
+    }
+    net_flush_conn(conn);
+    return true;
+}
+
+bool net_write_loans(struct live_conn *conn)
+{
+    struct spliced output = {bytes_span(&conn->out), conn->loans, conn->loan_count};
+
+    return conn->tls == NULL ? net_write_plain_loans(conn, &output)
+                             : net_write_sealed_loans(conn, &output);
 }
 
 static bool net_flush_first(struct list *dirty)
@@ -347,8 +378,7 @@ static bool net_borrow(struct live_conn *conn, struct span bytes)
 {
     struct live *live = conn->live;
 
-    if (bytes.len < SPLICE_LEAST_BYTES || conn->tls != NULL || conn->queued > 0 ||
-        live->loan_count == NET_LOANS_MAX ||
+    if (bytes.len < SPLICE_LEAST_BYTES || conn->queued > 0 || live->loan_count == NET_LOANS_MAX ||
         !mem_reserve(&live->own.mem, &conn->loans, &conn->loan_room, conn->loan_count,
                      sizeof *conn->loans)) {
         return false;

@@ -1,15 +1,16 @@
 #include "live/tls.h"
 
+#include "base/ensure.h"
 #include "live/tls/tls_state.h"
 
 #include <arpa/inet.h>
-#include <openssl/buffer.h>
 #include <openssl/err.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define TLS_PIECE 16384u /* the maximum payload of one TLS record */
+#define TLS_PIECE   16384u /* the maximum payload of one TLS record */
+#define TLS_FRAMING 128u   /* more than the header, IV, MAC and padding of any record */
 
 static struct tls *tls_make(struct tls_context *context, enum tls_role_index role, const char *peer)
 {
@@ -19,21 +20,13 @@ static struct tls *tls_make(struct tls_context *context, enum tls_role_index rol
         return NULL;
     }
     tls->ssl = SSL_new(context->ssl);
-    tls->in = BIO_new(BIO_s_mem());
-    tls->out = BIO_new(BIO_s_mem());
-    if (tls->ssl == NULL || tls->in == NULL || tls->out == NULL ||
+    if (tls->ssl == NULL || !tls_bio_attach(tls) ||
         !tls_identity_use(tls->ssl, &context->roles[role]) ||
         (role == TLS_ROLE_SERVER && context->accepted != NULL &&
          SSL_set1_verify_cert_store(tls->ssl, context->accepted) != 1)) {
-        BIO_free(tls->in);
-        BIO_free(tls->out);
-        SSL_free(tls->ssl);
-        free(tls);
+        tls_drop(tls);
         return NULL;
     }
-    BIO_set_mem_eof_return(tls->in, -1); /* an empty buffer is not EOF */
-    BIO_set_mem_eof_return(tls->out, -1);
-    SSL_set_bio(tls->ssl, tls->in, tls->out);
     SSL_set_app_data(tls->ssl, tls);
     snprintf(tls->peer, sizeof tls->peer, "%s", peer);
     snprintf(tls->prefix, sizeof tls->prefix, "%s", context->settings.prefix);
@@ -81,23 +74,22 @@ void tls_drop(struct tls *tls)
 {
     if (tls != NULL) {
         SSL_free(tls->ssl);
+        tls_bio_drop(tls);
         free(tls);
     }
 }
 
 bool tls_feed(struct tls *tls, struct span bytes)
 {
-    return bytes.len == 0 || BIO_write(tls->in, bytes.at, (int)bytes.len) == (int)bytes.len;
+    bytes_raw(&tls->fed, bytes.at, bytes.len);
+    return !tls->fed.failed;
 }
 
 void tls_take(struct tls *tls, struct bytes *out)
 {
-    char *at;
-    long len = BIO_get_mem_data(tls->out, &at);
-
-    if (len > 0) {
-        bytes_raw(out, at, (size_t)len);
-        BIO_reset(tls->out);
+    if (tls->pending.len > 0) {
+        bytes_raw(out, tls->pending.at, tls->pending.len);
+        bytes_drop(&tls->pending);
     }
 }
 
@@ -110,8 +102,8 @@ static enum tls_state tls_fail(struct tls *tls)
     if (!tls->failed && tls->why[0] == '\0') {
         tls_explain_error(tls, ERR_peek_last_error());
         if (tls->plain && !tls->open && strcmp(tls->prefix, "ssl.quorum.") == 0) {
-            BIO_reset(tls->out);
-            BIO_write(tls->out, alert, sizeof alert);
+            bytes_clear(&tls->pending);
+            bytes_raw(&tls->pending, alert, sizeof alert);
         }
     }
     tls->failed = true;
@@ -135,23 +127,7 @@ enum tls_state tls_handshake(struct tls *tls)
     return TLS_OPEN;
 }
 
-/* A memory BIO keeps its largest size, which thousands of clients cannot afford. It is empty when
- * OpenSSL wants more. */
-static void tls_shrink_input(struct tls *tls)
-{
-    BUF_MEM *memory = NULL;
-    BIO *fresh;
-
-    (void)BIO_get_mem_ptr(tls->in, &memory);
-    if (memory->max > 2 * (size_t)TLS_PIECE && BIO_eof(tls->in) &&
-        (fresh = BIO_new(BIO_s_mem())) != NULL) {
-        BIO_set_mem_eof_return(fresh, -1);
-        SSL_set0_rbio(tls->ssl, fresh);
-        tls->in = fresh;
-    }
-}
-
-enum tls_state tls_read(struct tls *tls, struct bytes *plain)
+static enum tls_state tls_decrypt(struct tls *tls, struct bytes *plain)
 {
     if (tls->failed) {
         return TLS_FAILED;
@@ -175,11 +151,22 @@ enum tls_state tls_read(struct tls *tls, struct bytes *plain)
         }
         error = SSL_get_error(tls->ssl, got);
         if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) {
-            tls_shrink_input(tls);
             return TLS_OPEN;
         }
         return error == SSL_ERROR_ZERO_RETURN ? TLS_ENDED : tls_fail(tls);
     }
+}
+
+enum tls_state tls_read(struct tls *tls, struct span received, struct bytes *plain)
+{
+    enum tls_state state;
+
+    tls->lent = received;
+    state = tls_decrypt(tls, plain);
+    /* OpenSSL asks for more only when it has read everything. It keeps an incomplete record. */
+    ENSURE(tls->lent.len == 0 || state == TLS_ENDED || state == TLS_FAILED);
+    tls->lent = span_make(NULL, 0);
+    return state;
 }
 
 bool tls_was_open(const struct tls *tls)
@@ -187,22 +174,43 @@ bool tls_was_open(const struct tls *tls)
     return tls->open;
 }
 
+static bool tls_encrypt(struct tls *tls, struct span bytes)
+{
+    size_t written = 0;
+
+    if (bytes.len == 0) {
+        return true;
+    }
+    ERR_clear_error();
+    if (tls->failed || SSL_write_ex(tls->ssl, bytes.at, bytes.len, &written) != 1) {
+        tls_fail(tls);
+        return false;
+    }
+    ENSURE(written == bytes.len); /* SSL_MODE_ENABLE_PARTIAL_WRITE is off */
+    return true;
+}
+
+bool tls_seal_spliced(struct tls *tls, const struct spliced *message, struct bytes *out)
+{
+    uint32_t part_count = spliced_part_count(message);
+    size_t len = spliced_len(message);
+    bool good = true;
+
+    tls_take(tls, out); /* the peer needs the records in the order of their encryption */
+    if (len > 0) {      /* growing would copy the earlier records again */
+        (void)bytes_reserve(out, len + (len / TLS_PIECE + part_count) * TLS_FRAMING);
+    }
+    tls->sink = out;
+    for (uint32_t i = 0; good && i < part_count; i++) {
+        good = tls_encrypt(tls, spliced_part(message, i));
+    }
+    tls->sink = NULL;
+    return good;
+}
+
 bool tls_seal(struct tls *tls, struct span bytes, struct bytes *out)
 {
-    while (bytes.len > 0) {
-        int part = bytes.len > TLS_PIECE ? (int)TLS_PIECE : (int)bytes.len;
-        int done;
-
-        ERR_clear_error();
-        done = tls->failed ? -1 : SSL_write(tls->ssl, bytes.at, part);
-        if (done <= 0) {
-            tls_fail(tls);
-            return false;
-        }
-        bytes = span_make(bytes.at + done, bytes.len - (size_t)done);
-        tls_take(tls, out);
-    }
-    return true;
+    return tls_seal_spliced(tls, &(struct spliced){.own = bytes}, out);
 }
 
 void tls_end(struct tls *tls, struct bytes *out)

@@ -36,7 +36,13 @@ struct tls_context {
 
 struct tls {
     SSL *ssl;
-    BIO *in, *out; /* owned by ssl */
+    BIO_METHOD *method;   /* of the BIO of `ssl`; not the context's, which may end first */
+    struct mem_heap heap; /* not the caller's, because a handshake may run on another thread */
+    struct bytes fed;     /* input from tls_feed */
+    size_t fed_taken;     /* the part of it that OpenSSL has read */
+    struct span lent;     /* the unread input of the present tls_read */
+    struct bytes pending; /* output for tls_take */
+    struct bytes *sink;   /* gets the output instead, during tls_seal */
     bool check_name;
     bool weak;                /* as in its context */
     const char *const *hosts; /* accepted besides `peer`; NULL: none */
@@ -49,6 +55,12 @@ struct tls {
     char address[TLS_PEER_BYTES]; /* of a peer that was dialed by its name; or "" */
     char why[TLS_WHY_MAX];
 };
+
+/* ---- tls_bio.c ---- */
+/* Connect tls->ssl to the session's input and output. False: out of memory. */
+bool tls_bio_attach(struct tls *tls);
+/* Call it after SSL_free. */
+void tls_bio_drop(struct tls *tls);
 
 /* ---- tls_context.c ---- */
 /* Record the warning "PREFIX`key`: `subject` `text`". */

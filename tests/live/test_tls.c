@@ -175,6 +175,83 @@ START_TEST(test_large_values_both_ways)
 }
 END_TEST
 
+/* Sizes on both sides of a record's limit, and of the limit from which the driver borrows. */
+static const size_t value_sizes[] = {7, 16384, 32600, 32768, 100000, 1000000};
+#define VALUE_COUNT ((uint32_t)(sizeof value_sizes / sizeof value_sizes[0]))
+
+static struct span value_make(uint32_t index, char path[16])
+{
+    static uint8_t value[1000000];
+    uint32_t sum = index;
+
+    snprintf(path, 16, "/n%u", index);
+    for (size_t i = 0; i < value_sizes[index]; i++) {
+        sum = sum * 1664525u + 1013904223u;
+        value[i] = (uint8_t)(sum >> 24);
+    }
+    return span_make(value, value_sizes[index]);
+}
+
+static void create_values(struct probe *probe)
+{
+    char path[16];
+
+    for (uint32_t i = 0; i < VALUE_COUNT; i++) {
+        struct span value = value_make(i, path);
+
+        ck_assert_int_eq(probe_create(probe, path, value, 0), 0);
+    }
+}
+
+/* Send all reads and a closeSession before taking any reply, so that the socket fills up. */
+static void check_values_and_close(struct probe *probe, uint32_t rounds, bool update_keys)
+{
+    char path[16];
+
+    for (uint32_t i = 0; i < rounds * VALUE_COUNT; i++) {
+        if (update_keys) {
+            ck_assert_int_eq(SSL_key_update(probe->ssl, SSL_KEY_UPDATE_REQUESTED), 1);
+        }
+        (void)value_make(i % VALUE_COUNT, path);
+        probe_begin(probe, OP_GET_DATA);
+        bytes_ustring(&probe->out, span_text(path));
+        bytes_u8(&probe->out, 0);
+        ck_assert(probe_finish(probe));
+    }
+    probe_begin(probe, OP_CLOSE_SESSION);
+    ck_assert(probe_finish(probe));
+    for (uint32_t i = 0; i < rounds * VALUE_COUNT; i++) {
+        struct span value = value_make(i % VALUE_COUNT, path);
+
+        ck_assert_int_eq(probe_take(probe), 0);
+        ck_assert_uint_eq(peek_u32(probe->reply.at), value.len);
+        ck_assert(span_equal(span_make(probe->reply.at + 4, value.len), value));
+    }
+    ck_assert_int_eq(probe_take(probe), 0);
+    ck_assert(!probe_read(probe));
+    ck_assert((SSL_get_shutdown(probe->ssl) & SSL_RECEIVED_SHUTDOWN) != 0);
+}
+
+/* TLS 1.3 with key updates between the requests, and TLS 1.2 with the longest framing. */
+START_TEST(test_large_replies_reach_a_late_reader_in_order)
+{
+    struct probe client;
+
+    start_secure(_i == 0 ? ""
+                         : "ssl.ciphersuites=TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA384,"
+                           "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA384\n");
+    probe_init(&client);
+    probe_use_tls(&client, keys, "client");
+    client.tls_most = _i == 0 ? 0 : TLS1_2_VERSION;
+    ck_assert(probe_open(&client, rig.servers[0].secure));
+    create_values(&client);
+
+    check_values_and_close(&client, 12, _i == 0);
+
+    probe_drop(&client);
+}
+END_TEST
+
 /* False: no session. With TLS 1.3 a client notices a refusal only when it reads. */
 static bool is_served(const char *name, int port, int tls_most)
 {
@@ -644,6 +721,35 @@ START_TEST(test_ensemble_by_tls)
 }
 END_TEST
 
+/* A large proposal is encrypted in parts, because its transaction is borrowed. */
+START_TEST(test_large_values_between_servers)
+{
+    struct probe client;
+    uint32_t leader;
+
+    make_secure_ensemble("sslQuorum=true\nclient.portUnification=true\n");
+    for (uint32_t i = 0; i < 3; i++) {
+        use_keys(i, "ssl.", "server");
+    }
+    rig_start_all(&rig);
+    leader = rig_leader(&rig);
+    probe_init(&client);
+    probe_open_sure(&client, rig.servers[(leader + 1) % 3].client);
+
+    create_values(&client);
+
+    for (uint32_t i = 0; i < 3; i++) {
+        probe_drop(&client);
+        probe_init(&client);
+        probe_use_tls(&client, keys, "client");
+        probe_open_sure(&client, rig.servers[i].client);
+        ck_assert_int_eq(probe_sync(&client, "/"), 0);
+        check_values_and_close(&client, 1, false);
+    }
+    probe_drop(&client);
+}
+END_TEST
+
 /* Servers with an unknown certificate, with the certificate of another host, with one that has
  * ended, or without TLS: each is kept out of the ensemble, which keeps serving, and both sides say
  * why. */
@@ -744,6 +850,7 @@ Suite *suite_tls(void)
     tcase_add_test(tcase, test_names_of_certificates_open_nodes);
     tcase_add_loop_test(tcase, test_names_are_those_of_java, 0, 3);
     tcase_add_test(tcase, test_large_values_both_ways);
+    tcase_add_loop_test(tcase, test_large_replies_reach_a_late_reader_in_order, 0, 2);
     tcase_add_test(tcase, test_who_is_turned_away);
     tcase_add_test(tcase, test_last_words_with_the_end_of_the_handshake);
     tcase_add_test(tcase, test_client_without_certificate_when_none_is_wanted);
@@ -763,6 +870,7 @@ Suite *suite_tls(void)
     tcase_set_timeout(tcase, 60 * (double)rig_slowness());
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, test_ensemble_by_tls, 0, 2);
+    tcase_add_test(tcase, test_large_values_between_servers);
     tcase_add_loop_test(tcase, test_servers_that_are_kept_out, 0, 4);
     tcase_add_test(tcase, test_ensemble_with_one_shared_certificate);
     tcase_add_test(tcase, test_change_to_tls_while_serving);
