@@ -368,34 +368,6 @@ static int server_start(char *text, const struct config *config, struct server_f
     return server_live(&options, config, log, files);
 }
 
-/* Read the server lines of dynamicConfigFile, because the driver needs to know whether there is an
- * ensemble, and its hosts. Prints an error on failure. */
-static bool server_read_members(struct config *config)
-{
-    char path[4096];
-    char why[512];
-    struct config_error error;
-    struct cli_text file;
-    struct text printed;
-    enum err err;
-
-    if (config->dynamic_file.len == 0) {
-        return true;
-    }
-    check_copy(path, sizeof path, config->dynamic_file);
-    if (!cli_read_text(path, &file)) {
-        return false;
-    }
-    err = config_set_membership(config, span_make(file.at, file.len), 0, &error);
-    free(file.at);
-    if (err != ERR_OK) {
-        text_init(&printed, why, sizeof why);
-        config_error_print(&error, &printed);
-        server_complain(path, why, "run `terrarium server --check CONFIG` to list all errors");
-    }
-    return err == ERR_OK;
-}
-
 static int server_run(char *text, size_t room, struct server_files *files, struct server_log *log)
 {
     struct mem_heap heap;

@@ -189,6 +189,33 @@ bool server_text_complete(struct server_source *source, char *text, size_t room)
     return true;
 }
 
+bool server_read_members(struct config *config)
+{
+    char path[4096];
+    char why[1024];
+    struct config_error error;
+    struct cli_text file;
+    struct text printed;
+    enum err err;
+
+    if (config->dynamic_file.len == 0) {
+        return true;
+    }
+    check_copy(path, sizeof path, config->dynamic_file);
+    if (!cli_read_text(path, &file)) {
+        return false;
+    }
+    err = config_set_membership(config, span_make(file.at, file.len), 0, &error);
+    free(file.at);
+    if (err != ERR_OK) {
+        text_init(&printed, why, sizeof why);
+        config_error_print(&error, &printed);
+        text_str(&printed, "; run `terrarium server --check CONFIG` to list all errors");
+        cli_error(path, why);
+    }
+    return err == ERR_OK;
+}
+
 static void text_log_warning(void *log, const char *finding)
 {
     server_log_line(log, "WARN", span_text(finding));

@@ -25,6 +25,9 @@ bool server_text_add(char *text, size_t room, const char *key, const char *value
  * invalid ones (apache_compare.h). The file's text stays as it is, because a server may write it
  * back. Prints an error on failure. */
 bool server_text_complete(struct server_source *source, char *text, size_t room);
+/* Read the server lines of dynamicConfigFile, if there is one, because they tell whether there is
+ * an ensemble, and its hosts. Prints an error on failure. */
+bool server_read_members(struct config *config);
 
 /* Log warnings about settings that allow a start but are probably mistakes, such as keys without
  * effect, duplicates, "~/data" and a publicly reachable admin port. Also apply the security rules

@@ -19,6 +19,9 @@
  * data that a server cannot load; can restore or remove them. */
 
 #define RECOVER_SHOWN 20u /* lost transactions in the text; --json prints all */
+#define RECOVER_NO_REPAIR                                                                       \
+    "recovery cannot repair that: let the server sync from another member of the ensemble, or " \
+    "restore a complete backup"
 
 enum recover_option {
     OPTION_ACCEPT_BACKUP,
@@ -33,12 +36,27 @@ struct recover_words {
     uint64_t back, remove; /* 0: not given */
     bool is_backup, may_continue, json;
     bool configured; /* `path` is a zoo.cfg */
+    bool knows_role; /* it tells whether the server is a member of an ensemble */
 };
 
 /* ---- finding the directories ---- */
 
-static bool recover_read_config(const char *path, struct recover_place *place)
+/* The settings that decide whether the store accepts the files. Source: server_make_store. */
+static void recover_take_settings(struct config *config, struct recover_words *words,
+                                  struct store_config *settings)
 {
+    words->knows_role = server_read_members(config);
+    settings->ensemble = !config->standalone;
+    settings->autocreate = config->create_database;
+    settings->trust_empty = config->trust_empty_snapshot;
+    settings->tree.digest_off = !config->digest_enabled;
+    settings->tree.extended_types = config->extended_types;
+    settings->tree.emulate_353 = config->emulate_353_ttl;
+}
+
+static bool recover_read_config(struct recover_words *words, struct recover_place *place)
+{
+    const char *path = words->path;
     static char text[SERVER_TEXT_ROOM];
     struct server_source source = {.path = path};
     struct mem_heap heap;
@@ -62,6 +80,7 @@ static bool recover_read_config(const char *path, struct recover_place *place)
              (const char *)config.data_dir.at);
     snprintf(place->paths[DIR_LOG], RECOVER_PATH_MAX, "%.*s/version-2", (int)config.log_dir.len,
              (const char *)config.log_dir.at);
+    recover_take_settings(&config, words, &place->settings);
     config_drop(&config);
     return true;
 }
@@ -72,9 +91,11 @@ static bool recover_find(struct recover_words *words, struct recover_place *plac
     struct stat status;
     char inner[RECOVER_PATH_MAX];
 
+    store_config_default(&place->settings);
+    place->settings.tree.extended_types = true;
     if (stat(path, &status) == 0 && !S_ISDIR(status.st_mode)) {
         words->configured = true;
-        return recover_read_config(path, place);
+        return recover_read_config(words, place);
     }
     snprintf(inner, sizeof inner, "%s/version-2", path);
     for (uint32_t dir = DIR_DATA; dir <= DIR_LOG; dir++) {
@@ -310,8 +331,7 @@ static int recover_show_damage(const struct recover_place *place, const struct r
     }
     recover_list_lost(place, state, words, &lost);
     if (!words->json && state->unusable) {
-        printf("None of the data is usable. Let the server sync from another member of the "
-               "ensemble, or restore a backup.\n");
+        printf("The data is not usable; " RECOVER_NO_REPAIR ".\n");
     } else if (!words->json) {
         printf("    If another server of the ensemble may have all transactions, start it. This "
                "server will then sync from it.\n"
@@ -355,6 +375,11 @@ static bool recover_misses_logs(const struct recover_place *place,
     return true;
 }
 
+static bool recover_is_empty(const struct recover_place *place)
+{
+    return recover_newest(place, "snapshot.") < 0 && recover_newest(place, "log.") < 0;
+}
+
 static int recover_check(struct recover_place *place, const struct recover_words *words)
 {
     struct recover_state state = {.intact = false};
@@ -381,7 +406,7 @@ static int recover_check(struct recover_place *place, const struct recover_words
 
         json_put_id(&json, "last", state.last_zxid);
         json_end_line(&json);
-    } else if (recover_newest(place, "snapshot.") < 0 && recover_newest(place, "log.") < 0) {
+    } else if (recover_is_empty(place)) {
         printf("%s contains no snapshot or transaction log.\n", place->paths[DIR_DATA]);
     } else {
         printf("%sThe server can start with these files. The last zxid is 0x%" PRIx64 ".\n",
@@ -407,6 +432,28 @@ static int recover_done(const struct recover_words *words, const char *what, uin
     return CLI_OK;
 }
 
+/* A backup often lacks dataLogDir, and then loses everything after its last snapshot. */
+static void recover_tell_no_log(const struct recover_place *place)
+{
+    if (recover_is_empty(place)) {
+        cli_error(place->paths[DIR_LOG], "no transaction log was found, and dataDir has no "
+                                         "snapshot, so there is no backup to accept");
+    } else if (recover_newest(place, "log.") < 0) {
+        cli_error(place->paths[DIR_LOG], "no transaction log was found, so the data ends with the "
+                                         "newest snapshot; if the backup has logs, restore them");
+    }
+}
+
+/* Remove syncedZxid, and acceptedEpoch if an election during the copy has outdated it. */
+static bool recover_remove_mark(const struct recover_place *place)
+{
+    const struct recover_file *epoch =
+        recover_find_file(place, DIR_DATA, span_text("acceptedEpoch"));
+
+    return (epoch == NULL || !epoch->drop || recover_remove_file(place, epoch->name)) &&
+           recover_remove_file(place, MARK_FILE);
+}
+
 /* Remove the corrupt part and everything after it. */
 static int recover_discard_rest(struct recover_place *place, const struct recover_words *words)
 {
@@ -415,29 +462,33 @@ static int recover_discard_rest(struct recover_place *place, const struct recove
     struct recover_lost lost;
     char what[128];
 
+    if (words->is_backup) {
+        recover_tell_no_log(place);
+    }
     if (!recover_load(place, &state) || state.unusable) {
-        cli_error(words->path, state.unusable
-                                   ? "none of the data is usable; let the server sync from another "
-                                     "member of the ensemble, or restore a backup"
-                                   : state.why);
+        cli_error(words->path, state.why);
+        if (state.unusable) {
+            cli_error(words->path, RECOVER_NO_REPAIR);
+        }
         return CLI_VIOLATED;
     }
-    if (words->is_backup && recover_has_old_epoch(place, state.last_zxid)) {
-        if (!recover_remove_file(place, "acceptedEpoch")) { /* the server derives a higher one */
-            return CLI_USAGE;
-        }
-    } else if (state.intact) {
+    if (state.intact) {
         return recover_done(words, "The server can start with these files. Nothing was changed.",
                             0);
+    }
+    if (words->is_backup && recover_is_empty(place)) {
+        cli_error(words->path, "the server cannot start: restore a complete backup, or use --go-on "
+                               "to start without any data");
+        return CLI_VIOLATED;
     }
     if (words->is_backup) {
         recover_list_lost(place, &state, words, &lost);
     } else {
         recover_scan_lost(place, state.last_zxid, NULL, NULL, &lost);
     }
-    if (words->is_backup && (state.intact || state.only_mark) && lost.readable == 0) {
+    if (words->is_backup && state.only_mark && lost.readable == 0) {
         number = 0; /* every transaction in the files stays, so they need no copy */
-        if (!recover_remove_file(place, MARK_FILE)) {
+        if (!recover_remove_mark(place)) {
             return CLI_USAGE;
         }
     } else if (!recover_keep(place, number, lost.known) || !recover_cut(place) ||
@@ -493,6 +544,11 @@ static int recover_back(struct recover_place *place, const struct recover_words 
 
 static int recover_run(struct recover_place *place, const struct recover_words *words)
 {
+    if (!words->knows_role) { /* only members write epoch files */
+        place->settings.ensemble =
+            recover_find_file(place, DIR_DATA, span_text("acceptedEpoch")) != NULL ||
+            recover_find_file(place, DIR_DATA, span_text("currentEpoch")) != NULL;
+    }
     if (!words->is_backup && !words->may_continue && words->back == 0 && words->remove == 0) {
         return recover_check(place, words);
     }

@@ -1,13 +1,14 @@
 /* recover.h - `terrarium recover`: histories that were moved aside, and data that a server refuses.
  *
- * The server's own store loads the files, with its writes disabled (recover_load.c), so the result
- * is the same as in a server. Files are changed only by links and renames, so nothing is lost if
- * the program is interrupted (recover_files.c). A "set" is the files replaced-N.* of one history
- * that was moved aside. */
+ * The server's own store loads the files, with the server's settings and with its writes disabled
+ * (recover_load.c), so the result is the same as in a server. Files are changed only by links and
+ * renames, so nothing is lost if the program is interrupted (recover_files.c). A "set" is the files
+ * replaced-N.* of one history that was moved aside. */
 #ifndef CLI_STORE_RECOVER_H
 #define CLI_STORE_RECOVER_H
 
 #include "base/step.h"
+#include "protocol/store/store.h"
 #include "protocol/store/store_mark.h"
 #include "tree/txn.h"
 
@@ -33,13 +34,16 @@ struct recover_place {
     bool busy; /* a running server uses it */
     struct recover_file *files;
     uint32_t count;
+    struct recover_file *others; /* the server also sees these, but they are never changed */
+    uint32_t other_count;
+    struct store_config settings; /* of the server */
 };
 
 /* The result of loading the files as a server does. */
 struct recover_state {
     bool intact;       /* a server can start with all of the data */
-    bool only_mark;    /* it could start without syncedZxid */
-    bool unusable;     /* none of the data is usable */
+    bool only_mark;    /* it could start without syncedZxid and acceptedEpoch */
+    bool unusable;     /* it could not start even after `keep` and `drop` */
     bool from_empty;   /* the logs begin with the first transaction, so no snapshot is needed */
     char why[512];     /* the error of the store: file, offset, reason */
     int64_t last_zxid; /* everything up to this zxid is good */
@@ -58,8 +62,9 @@ bool recover_read_mark(const struct recover_place *place, struct store_mark *mar
 uint32_t recover_last_set(const struct recover_place *place);
 /* Preserve all files that are in use as the set `number`, before `drop` and `keep` are applied. */
 bool recover_keep(const struct recover_place *place, uint32_t number, int64_t last_zxid);
-/* Is acceptedEpoch older than the other files, as after an election during a copy? */
-bool recover_has_old_epoch(const struct recover_place *place, int64_t last_zxid);
+/* The file with this name, even if it is to be dropped; or NULL. */
+struct recover_file *recover_find_file(const struct recover_place *place, enum file_dir dir,
+                                       struct span name);
 /* Remove a file of dataDir, durably. */
 bool recover_remove_file(const struct recover_place *place, const char *name);
 /* Truncate or remove the files in use according to `keep` and `drop`, and remove syncedZxid. */

@@ -3,7 +3,6 @@
 #include "cli/cli.h"
 #include "command/files.h"
 #include "live/os/owner.h"
-#include "protocol/store/history.h"
 #include "protocol/store/store_aside.h"
 #include "protocol/store/store_log.h"
 
@@ -61,6 +60,28 @@ static bool files_belongs(const struct recover_place *place, enum file_dir dir, 
     return dir == DIR_DATA || (!place->one && aside_parse(span_text(name), NULL) != 0);
 }
 
+/* Does nothing unless `name` is a regular file. */
+static void files_add(struct recover_place *place, enum file_dir dir, const char *name, bool own)
+{
+    struct recover_file **list = own ? &place->files : &place->others;
+    uint32_t *count = own ? &place->count : &place->other_count;
+    struct recover_file file = {.dir = dir};
+    struct stat status;
+
+    if (snprintf(file.name, sizeof file.name, "%s", name) >= (int)sizeof file.name ||
+        stat(recover_path(place, &file), &status) != 0 || !S_ISREG(status.st_mode)) {
+        return;
+    }
+    file.size = file.keep = (uint64_t)status.st_size;
+    if (*count % 256 == 0) {
+        *list = realloc(*list, (*count + 256) * sizeof file);
+        if (*list == NULL) {
+            abort();
+        }
+    }
+    (*list)[(*count)++] = file;
+}
+
 static bool files_list(struct recover_place *place, enum file_dir dir)
 {
     DIR *stream = opendir(place->paths[dir]);
@@ -70,27 +91,14 @@ static bool files_list(struct recover_place *place, enum file_dir dir)
         return files_fail(place->paths[dir]);
     }
     while ((entry = readdir(stream)) != NULL) {
-        struct recover_file file = {.dir = dir};
-        struct stat status;
+        bool own = files_belongs(place, dir, entry->d_name);
 
-        if (!files_belongs(place, dir, entry->d_name) ||
-            strlen(entry->d_name) >= sizeof file.name) {
-            continue;
+        if (own || !place->one) { /* a server refuses a log in the wrong directory */
+            files_add(place, dir, entry->d_name, own);
         }
-        memcpy(file.name, entry->d_name, strlen(entry->d_name) + 1);
-        if (stat(recover_path(place, &file), &status) != 0 || !S_ISREG(status.st_mode)) {
-            continue;
-        }
-        file.size = file.keep = (uint64_t)status.st_size;
-        if (place->count % 256 == 0) {
-            place->files = realloc(place->files, (place->count + 256) * sizeof file);
-            if (place->files == NULL) {
-                abort();
-            }
-        }
-        place->files[place->count++] = file;
     }
     closedir(stream);
+    files_add(place, dir, STORE_INITIALIZE, false);
     return true;
 }
 
@@ -147,6 +155,7 @@ void recover_leave(struct recover_place *place)
         }
     }
     free(place->files);
+    free(place->others);
 }
 
 /* Is it a file that a server reads? All others are left alone. */
@@ -189,12 +198,15 @@ bool recover_read_mark(const struct recover_place *place, struct store_mark *mar
     return mark_find(files_read(place, MARK_FILE), mark) && mark->accepted >= accepted;
 }
 
-bool recover_has_old_epoch(const struct recover_place *place, int64_t last_zxid)
+struct recover_file *recover_find_file(const struct recover_place *place, enum file_dir dir,
+                                       struct span name)
 {
-    int64_t accepted = files_read_epoch(place, "acceptedEpoch");
-
-    return accepted >= 0 &&
-           (accepted < zxid_epoch(last_zxid) || accepted < files_read_epoch(place, "currentEpoch"));
+    for (uint32_t i = 0; i < place->count; i++) {
+        if (place->files[i].dir == dir && span_is(name, place->files[i].name)) {
+            return &place->files[i];
+        }
+    }
+    return NULL;
 }
 
 uint32_t recover_last_set(const struct recover_place *place)

@@ -2,11 +2,13 @@
 
 #include "base/ensure.h"
 #include "base/ring.h"
+#include "base/strings.h"
 #include "cli/cli.h"
 #include "command/files.h"
 #include "live/os/owner.h"
 #include "protocol/store/store.h"
 #include "protocol/store/store_aside.h"
+#include "protocol/trace.h"
 #include "tree/image.h"
 
 #include <errno.h>
@@ -18,13 +20,14 @@
 
 /* recover_load.c - finds the usable part of the data. The store loads the files as if each were
  * truncated to `keep` bytes. If it refuses them, they are also truncated at the reported position,
- * and loading is retried. */
+ * and loading is retried. Only load_starts decides whether a server can start, before and after. */
 
 #define LOAD_TAG    ((uint64_t)1 << 56)
 #define LOAD_ROUNDS 10000u
 
 struct load {
-    struct recover_place *place;
+    const struct recover_place *place;
+    struct recover_state *state;
     struct mem_heap heap;
     struct fx fx;
     struct tree *tree;
@@ -37,14 +40,9 @@ struct load {
 static struct recover_file *load_find(const struct recover_place *place, enum file_dir dir,
                                       struct span name)
 {
-    for (uint32_t i = 0; i < place->count; i++) {
-        struct recover_file *file = &place->files[i];
+    struct recover_file *file = recover_find_file(place, dir, name);
 
-        if (file->dir == dir && !file->drop && span_is(name, file->name)) {
-            return file;
-        }
-    }
-    return NULL;
+    return file != NULL && !file->drop ? file : NULL;
 }
 
 static enum err load_read(struct load *load, const struct effect *effect, struct span *read)
@@ -83,6 +81,11 @@ static void load_take(struct load *load)
             load_find(load->place, (enum file_dir)effect->dir, effect->name);
         struct effect *answer;
 
+        if (effect->kind == FX_TRACE && effect->id == TRACE_DISK_ERROR &&
+            effect->a == ERR_REFUSED) { /* a member reports a loss, and waits for a leader */
+            snprintf(load->state->why, sizeof load->state->why, "%.*s", (int)effect->bytes.len,
+                     (const char *)effect->bytes.at);
+        }
         if (effect->kind < FX_READ || effect->kind > FX_REMOVE) {
             continue;
         }
@@ -119,32 +122,44 @@ static void load_run(struct load *load)
     }
 }
 
+/* The order in which the driver lists files. */
+static int load_compare_views(const void *a, const void *b)
+{
+    const struct file_view *x = a;
+    const struct file_view *y = b;
+
+    return x->dir != y->dir ? (int)x->dir - (int)y->dir : span_compare(x->name, y->name);
+}
+
 static void load_boot(struct load *load)
 {
-    struct file_view *views = calloc(load->place->count + 1, sizeof *views);
+    const struct recover_place *place = load->place;
+    struct file_view *views = calloc(place->count + place->other_count + 1, sizeof *views);
     struct input in = {.kind = IN_BOOT, .boot = {.files = views, .seed = 1}};
 
     ENSURE(views != NULL);
-    for (uint32_t i = 0; i < load->place->count; i++) {
-        const struct recover_file *file = &load->place->files[i];
+    for (uint32_t i = 0; i < place->count + place->other_count; i++) {
+        const struct recover_file *file =
+            i < place->count ? &place->files[i] : &place->others[i - place->count];
 
         if (!file->drop && strncmp(file->name, ASIDE_PREFIX, sizeof ASIDE_PREFIX - 1) != 0) {
             views[in.boot.count++] = (struct file_view){
                 .dir = file->dir, .name = span_text(file->name), .size = file->keep};
         }
     }
+    qsort(views, in.boot.count, sizeof *views, load_compare_views);
     fx_clear(&load->fx);
     store_boot(load->store, &in, &load->fx);
     free(views);
     load_take(load);
 }
 
-/* Load the files as a standalone server, since a member of an ensemble could also get data from
- * others. Returns the state, why the store refuses, and the last good zxid. */
-static enum store_state load_once(struct recover_place *place, struct recover_state *state)
+/* Sets `why` and the last good zxid. A member that needs a leader's snapshot counts as refusing. */
+static enum store_state load_once(const struct recover_place *place, bool ensemble,
+                                  struct recover_state *state)
 {
-    struct load load = {.place = place};
-    struct store_config config;
+    struct load load = {.place = place, .state = state};
+    struct store_config config = place->settings;
     enum store_state end = STORE_FAILED;
 
     mem_heap_init(&load.heap, UINT64_MAX);
@@ -152,18 +167,21 @@ static enum store_state load_once(struct recover_place *place, struct recover_st
     bytes_init(&load.piece, &load.heap.mem);
     ring_init(&load.answers, &load.heap.mem, sizeof(struct effect));
     history_init(&load.history, &load.heap.mem, 1, 0);
-    store_config_default(&config);
     config.tag_base = LOAD_TAG;
-    config.ensemble = false;
-    config.tree.extended_types = true;
-    config.trust_empty = state->from_empty;
+    config.ensemble = ensemble;
+    config.trust_empty = config.trust_empty || state->from_empty;
+    snprintf(state->why, sizeof state->why, "it has no data, and must sync from a leader");
     load.store = store_make(&load.heap.mem, &config, &load.tree, &load.history);
     if (load.store != NULL) {
         load_boot(&load);
         load_run(&load);
         end = store_state(load.store);
+        if (end != STORE_READY) {
+            snprintf(state->why, sizeof state->why, "%s", store_why(load.store));
+        } else if (!store_is_trusted(load.store)) {
+            end = STORE_REFUSED;
+        }
         state->last_zxid = end == STORE_READY ? history_last_zxid(&load.history) : 0;
-        snprintf(state->why, sizeof state->why, "%s", store_why(load.store));
         store_drop(load.store);
     }
     tree_drop(load.tree);
@@ -171,6 +189,22 @@ static enum store_state load_once(struct recover_place *place, struct recover_st
     ring_drop(&load.answers);
     bytes_drop(&load.piece);
     fx_drop(&load.fx);
+    return end;
+}
+
+/* Load the files exactly as the server would. This leaves `keep` and `drop` as they are. */
+static enum store_state load_starts(const struct recover_place *place, struct recover_state *state)
+{
+    struct recover_place copy = *place;
+    enum store_state end;
+
+    copy.files = calloc(place->count + 1, sizeof *copy.files);
+    ENSURE(copy.files != NULL);
+    for (uint32_t i = 0; i < place->count; i++) {
+        copy.files[i] = place->files[i];
+    }
+    end = load_once(&copy, place->settings.ensemble, state);
+    free(copy.files);
     return end;
 }
 
@@ -216,14 +250,15 @@ static bool load_discard(const struct recover_place *place, const char *why)
     return true;
 }
 
-/* Ignore syncedZxid, or the store would keep reporting lost transactions. */
-static void load_drop_mark(const struct recover_place *place)
+/* False: dataDir has no such file. */
+static bool load_drop(const struct recover_place *place, const char *name)
 {
-    struct recover_file *mark = load_find(place, DIR_DATA, span_text(MARK_FILE));
+    struct recover_file *file = load_find(place, DIR_DATA, span_text(name));
 
-    if (mark != NULL) {
-        mark->drop = true;
+    if (file != NULL) {
+        file->drop = true;
     }
+    return file != NULL;
 }
 
 static bool load_has_snapshot(const struct recover_place *place)
@@ -236,32 +271,58 @@ static bool load_has_snapshot(const struct recover_place *place)
     return false;
 }
 
-bool recover_load(struct recover_place *place, struct recover_state *state)
+/* Find the intact part of the history. A standalone server names the first corrupt byte, whereas a
+ * member would give up all of its data. */
+static enum store_state load_cut_history(const struct recover_place *place,
+                                         struct recover_state *state)
 {
-    char first[sizeof state->why] = "";
-    struct store_mark mark;
     enum store_state end;
 
-    if (!recover_read_mark(place, &mark)) {
-        load_drop_mark(place);
-    }
-    end = load_once(place, state);
-    state->intact = end == STORE_READY;
-    memcpy(first, state->why, sizeof first);
-    if (end == STORE_REFUSED) {
-        load_drop_mark(place); /* transactions are missing: see how much is good */
-        end = load_once(place, state);
-        state->only_mark = end == STORE_READY;
-    }
-    for (uint32_t i = 0; i < LOAD_ROUNDS && end == STORE_REFUSED && !state->unusable; i++) {
-        if (load_has_snapshot(place) || state->from_empty) {
-            state->unusable = !load_discard(place, state->why);
+    (void)load_drop(place, MARK_FILE); /* or the store would keep reporting lost transactions */
+    end = load_once(place, false, state);
+    state->only_mark = end == STORE_READY;
+    for (uint32_t i = 0; i < LOAD_ROUNDS && end == STORE_REFUSED; i++) {
+        if ((load_has_snapshot(place) || state->from_empty) && !load_discard(place, state->why)) {
+            break;
         }
         state->from_empty = !load_has_snapshot(place);
-        end = state->unusable ? end : load_once(place, state);
+        end = load_once(place, false, state);
     }
-    state->unusable =
-        state->unusable || end != STORE_READY || (state->from_empty && state->last_zxid == 0);
+    return end == STORE_READY && state->from_empty && state->last_zxid == 0 ? STORE_REFUSED : end;
+}
+
+/* Discard the epoch file that the store's error names; the server derives it from the history. */
+static bool load_discard_epoch(const struct recover_place *place, struct recover_state *state)
+{
+    if (span_has_prefix(span_text(state->why), "acceptedEpoch:")) {
+        return load_drop(place, "acceptedEpoch");
+    }
+    state->only_mark = false;
+    /* Without any history, currentEpoch is the last sign that this server had data. */
+    return span_has_prefix(span_text(state->why), "currentEpoch:") &&
+           (state->from_empty || load_has_snapshot(place)) && load_drop(place, "currentEpoch");
+}
+
+bool recover_load(struct recover_place *place, struct recover_state *state)
+{
+    char first[sizeof state->why];
+    enum store_state end = load_starts(place, state);
+
+    state->intact = end == STORE_READY;
+    if (end != STORE_REFUSED) {
+        return state->intact;
+    }
+    memcpy(first, state->why, sizeof first);
+    end = load_cut_history(place, state);
+    if (end == STORE_READY) {
+        do {
+            end = load_starts(place, state);
+        } while (end == STORE_REFUSED && load_discard_epoch(place, state));
+        if (end != STORE_READY) { /* the first error may recommend this very command */
+            memcpy(first, state->why, sizeof first);
+        }
+    }
+    state->unusable = end != STORE_READY;
     memcpy(state->why, first, sizeof first);
     return end != STORE_FAILED;
 }
