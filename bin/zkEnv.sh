@@ -132,9 +132,8 @@ zk_expand_options() { # PATTERN [file]
     done
 }
 
-# Prints the -D options that `java FLAGS` would get, one a line, and only the last with each name. Java also reads three
-# variables, @FILE and -XX:VMOptionsFile=FILE. To pass the result as FLAGS, set IFS to a line break.
-zk_java_options() ( # FLAGS
+# Prints the options that `java FLAGS` would get, one a line. Java also reads three variables, @FILE and -XX:VMOptionsFile=FILE.
+zk_java_words() ( # FLAGS
     set -f -o pipefail
     unset IFS
     {
@@ -145,7 +144,13 @@ zk_java_options() ( # FLAGS
             printf '%s\n' $1
         } | zk_expand_options '^@([^@].*)' file || exit
         zk_split_options _JAVA_OPTIONS "$_JAVA_OPTIONS"
-    } | zk_expand_options '^-XX:VMOptionsFile=(.*)' | LC_ALL=C awk -F= '
+    } | zk_expand_options '^-XX:VMOptionsFile=(.*)'
+)
+
+# Prints the -D options among them, and only the last with each name. To pass the result as FLAGS, set IFS to a line break.
+zk_java_options() ( # FLAGS
+    set -o pipefail
+    zk_java_words "$1" | LC_ALL=C awk -F= '
         /^-D/ { option[NR] = $0 (NF > 1 ? "" : "="); name[NR] = $1; last[$1] = NR }
         END { for (i = 1; i <= NR; i++) if (i in name && last[name[i]] == i) print option[i] }'
 )

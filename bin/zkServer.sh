@@ -6,7 +6,7 @@
 # CONFIG is a file in DIR (default: zoo.cfg) or a path. These environment variables work as in ZooKeeper: ZOOCFGDIR, ZOOCFG,
 # ZOO_LOG_DIR, ZOOPIDFILE, ZOO_DATADIR_AUTOCREATE_DISABLE and ZOO_NOEXEC. The script first reads zookeeper-env.sh and java.env
 # from DIR. It takes server settings, such as -Dzookeeper.snapCount=5000, from SERVER_JVMFLAGS, JVMFLAGS and the variables
-# that Java itself reads, and ignores the other Java options.
+# that Java itself reads, and ignores the other Java options. It warns about Java agents and JMX ports.
 # shellcheck source=bin/zkEnv.sh
 . "$(dirname "$(readlink -f "$0")")/zkEnv.sh"
 
@@ -83,6 +83,21 @@ arguments=(server)
 for setting in "${settings[@]}"; do arguments+=(--set "$setting"); done
 
 output=$ZOO_LOG_DIR/zookeeper-$(id -un)-server-$(uname -n).out
+
+# Monitoring often depends on a Java agent or a JMX port, and would stop silently. `terrarium server --check` has the same list.
+# An agent's arguments may include a password, so they are not printed. Debian's service takes its JMX options from ZOOMAIN.
+warn_about_monitoring() {
+    local option
+    {
+        zk_java_words "$SERVER_JVMFLAGS $JVMFLAGS $ZOOMAIN" | LC_ALL=C grep -aoE -e '^-(javaagent|agentlib|agentpath):[^=]*' \
+            -e '^-Xrun[^:]*' -e '^-Dcom\.sun\.management\.(jmxremote\.(rmi\.|local\.)?port|config\.file)(=|$)'
+        if [ -n "$JMXPORT" ] && [ "${JMXDISABLE:-false}" = false ]; then echo JMXPORT; fi
+    } | tr '\000-\011\013-\037' '?' | while IFS= read -r option; do
+        printf '%s\n' "zkServer.sh: warning: ${option%=} has no effect: this server has neither Java agents nor JMX. For monitoring, use the \
+command mntr, or serve metrics on port 7000 with metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"
+    done >&2
+}
+[[ $command = stop || $command = status ]] || warn_about_monitoring
 
 start() {
     printf 'Starting zookeeper ... '

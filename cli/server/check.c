@@ -117,6 +117,7 @@ int check_run(char *text, size_t room, const struct server_source *source,
     }
     check_text(&check);
     check_apache(&check);
+    check_java(&check);
     if (check.parsed) {
         check_files(&check);
         check_data(&check);

@@ -72,6 +72,14 @@ void check_data(struct check *check);
 int64_t check_newest_file(struct span directory, const char *prefix, int64_t below);
 /* False if there is no file syncedZxid. The mark is MARK_NONE if it has no valid line. */
 bool check_read_mark(const struct config *config, struct store_mark *mark);
+/* check_java.c: Java agents and JMX ports in the environment, and in files such as java.env. */
+void check_java(struct check *check);
+/* Does this Java property open a JMX port? */
+bool check_is_jmx_property(const char *name);
+#define CHECK_NO_JMX                                                                               \
+    "has no effect: this server has neither Java agents nor JMX. For monitoring, use the command " \
+    "mntr, or serve metrics on port 7000 with "                                                    \
+    "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider"
 /* check_net.c: server lines, names, ports. */
 void check_net(struct check *check);
 /* Compare the server lines with those of another member's configuration. */

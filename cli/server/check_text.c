@@ -237,6 +237,8 @@ static void text_check_key(struct check *check, uint32_t line, struct span key)
         if (nearest[0] != '\0') {
             check_warning(check, line, "%s is an unknown key and is ignored; did you mean %s?",
                           name, nearest);
+        } else if (check_is_jmx_property(name)) {
+            check_warning(check, line, "%s " CHECK_NO_JMX, name);
         } else if (text_is_java_property(name)) {
             check_warning(check, line,
                           "%s has no effect: it configures Java, which this server does not use",

@@ -86,6 +86,7 @@ program_test(cli.start servers 15 memory SERVERS COMMAND ${python} tests/cli/sta
 program_test(cli.ask servers 15 memory SERVERS COMMAND ${python} tests/cli/ask.py ${program})
 program_test(cli.check servers 5 memory SERVERS COMMAND tests/cli/check.sh ${program})
 program_test(cli.migration servers 5 memory SERVERS COMMAND ${python} tests/cli/migration.py ${program})
+program_test(cli.java_monitoring servers 5 memory SERVERS COMMAND ${python} tests/cli/java_monitoring.py ${program})
 program_test(cli.fleet servers 5 memory SERVERS COMMAND tests/cli/fleet.sh ${program} ${source})
 
 # --- scenarios ---
