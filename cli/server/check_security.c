@@ -79,6 +79,29 @@ static bool security_load(struct check *check, const struct tls_settings *settin
     return true;
 }
 
+/* A type is wrong even while no port uses its store: the operator must learn that before the
+ * restart that enables TLS. */
+static void security_check_types(struct check *check)
+{
+    const struct config *config = &check->config;
+    const struct config_tls metrics = {.key_type = config->metrics_key_type,
+                                       .trust_type = config->metrics_trust_type};
+    const struct {
+        const char *prefix, *flaw;
+    } sets[] = {{"ssl.", server_tls_check_types(&config->client_tls, SERVER_TLS_ACCEPTS)},
+                {"ssl.quorum.", server_tls_check_types(&config->quorum_tls, SERVER_TLS_BOTH)},
+                {"metricsProvider.ssl.", server_tls_check_types(&metrics, SERVER_TLS_ACCEPTS)}};
+
+    for (size_t i = 0; i < sizeof sets / sizeof sets[0]; i++) {
+        if (sets[i].flaw != NULL) {
+            check_error(check, security_line(check, sets[i].prefix, sets[i].flaw),
+                        "%s%s: convert the store with keytool -importkeystore, or remove the key "
+                        "if the store is not used",
+                        sets[i].prefix, sets[i].flaw);
+        }
+    }
+}
+
 /* The stores are configured, but no port uses them. */
 static void security_check_unused(struct check *check, const char *prefix,
                                   const struct config_tls *tls, const char *advice)
@@ -390,6 +413,7 @@ static void security_check_metrics(struct check *check)
 
 void check_security(struct check *check)
 {
+    security_check_types(check);
     security_check_clients(check);
     security_check_quorum(check);
     security_check_authentication(check);

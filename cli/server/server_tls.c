@@ -61,18 +61,8 @@ static bool server_tls_knows_type(struct span type)
     return type.len == 0;
 }
 
-static const char *server_tls_unsupported(const struct config_tls *from, enum server_tls_use use)
+const char *server_tls_check_types(const struct config_tls *from, enum server_tls_use use)
 {
-    if (from->revocation_list) {
-        return "crl: is not supported, so revoked certificates would be accepted: remove the key";
-    }
-    if (from->revocation_ask) {
-        return "ocsp: is not supported, so revoked certificates would be accepted: remove the key";
-    }
-    if (from->context_class.len > 0) {
-        return "context.supplier.class: Java classes cannot be loaded: configure a key store and a "
-               "trust store instead";
-    }
     if (!server_tls_knows_type(from->key_type)) {
         return "keyStore.type: must be PEM, PKCS12 or JKS";
     }
@@ -84,6 +74,21 @@ static const char *server_tls_unsupported(const struct config_tls *from, enum se
     }
     return server_tls_knows_type(from->trust_type) ? NULL
                                                    : "trustStore.type: must be PEM, PKCS12 or JKS";
+}
+
+static const char *server_tls_unsupported(const struct config_tls *from)
+{
+    if (from->revocation_list) {
+        return "crl: is not supported, so revoked certificates would be accepted: remove the key";
+    }
+    if (from->revocation_ask) {
+        return "ocsp: is not supported, so revoked certificates would be accepted: remove the key";
+    }
+    if (from->context_class.len > 0) {
+        return "context.supplier.class: Java classes cannot be loaded: configure a key store and a "
+               "trust store instead";
+    }
+    return NULL;
 }
 
 static struct tls_file server_tls_file(struct server_tls_texts *texts, const char *name,
@@ -140,7 +145,7 @@ const char *server_tls_read(struct tls_settings *to, struct server_tls_texts *te
     to->protocol = server_tls_copy(texts, from->protocol);
     to->enabled_protocols = server_tls_copy(texts, from->enabled_protocols);
     to->cipher_suites = server_tls_copy(texts, from->cipher_suites);
-    return server_tls_unsupported(from, use);
+    return server_tls_unsupported(from);
 }
 
 /* The admin port has the common stores of the ports between servers. Source: JettyAdminServer. */
@@ -150,7 +155,7 @@ static struct config_tls server_tls_of_admin(const struct config *config)
 
     tls.client_auth = span_text(config->admin_client_auth ? "need" : "none");
     tls.host_verification = false;
-    tls.server_trust_store = tls.server_trust_type = span_text("");
+    tls.server_trust_store = span_text("");
     return tls;
 }
 
@@ -162,10 +167,8 @@ static struct config_tls server_tls_of_metrics(const struct config *config)
     return (struct config_tls){
         .key_store = config->metrics_key_store,
         .key_password = config->metrics_key_password,
-        .key_type = config->metrics_key_type,
         .trust_store = config->metrics_trust_store,
         .trust_password = config->metrics_trust_password,
-        .trust_type = config->metrics_trust_type,
         .enabled_protocols = config->metrics_protocols,
         .cipher_suites = config->metrics_cipher_suites,
         .client_auth = span_text(config->metrics_need_auth ? "need"

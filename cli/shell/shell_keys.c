@@ -53,6 +53,9 @@ static struct tls_context *keys_make(const struct config *config)
     const char *unsupported =
         server_tls_read(&settings, &texts, &config->client_tls, "zookeeper.ssl.", SERVER_TLS_DIALS);
 
+    if (unsupported == NULL) {
+        unsupported = server_tls_check_types(&config->client_tls, SERVER_TLS_DIALS);
+    }
     if (unsupported != NULL) {
         snprintf(why, sizeof why, "%s%s", settings.prefix, unsupported);
         cli_error("TLS", why);

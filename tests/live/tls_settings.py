@@ -72,6 +72,14 @@ def verdicts():
          WARNING, 'ssl.quorum.server.trustStore.location'),
         (REVOCATION + '=true', WARNING, REVOCATION),
     ]
+    for store in ('ssl.keyStore', 'ssl.trustStore', 'ssl.server.trustStore', 'ssl.quorum.keyStore', 'ssl.quorum.trustStore',
+                  'ssl.quorum.client.keyStore', 'ssl.quorum.server.trustStore', 'metricsProvider.ssl.keyStore',
+                  'metricsProvider.ssl.trustStore'):  # also while no port uses the store
+        rows += [(store + '.type=BCFKS', ERROR, store + '.type'), (f'{store}.type = pkcs12 \r', SILENT, store + '.type')]
+    rows += [(ADMIN + stores('ssl.quorum.') + 'admin.forceHttps=true\nssl.quorum.keyStore.type=PKCS11', ERROR, 'keyStore.type'),
+             (metrics + stores('metricsProvider.ssl.') + 'metricsProvider.httpPort=SPARE\nmetricsProvider.ssl.keyStore.type=JCEKS',
+              ERROR, 'keyStore.type'),
+             ('ssl.client.keyStore.type=BCFKS', SILENT, 'keyStore.type')]  # only clients read that store
     rows += [(quorum + line, SILENT, 'hostnameVerification') for line in (
         'terrarium.compat=3.8', 'ssl.quorum.hostnameVerification=false', 'ssl.quorum.clientHostnameVerification=true')]
     for prefix, switch in (('ssl.', SECURE), ('ssl.quorum.', 'sslQuorum=true\n')):
