@@ -19,7 +19,7 @@ struct downstream_server {
     uint64_t regular_us; /* since when those have been half a tick apart, so that it was reading */
     struct downstream_peer {
         uint32_t conn;      /* the leader's number of its latest connection; 0: none */
-        bool synced;        /* UPTODATE was sent on it */
+        bool synced;        /* UPTODATE was sent on it, to a follower */
         uint64_t open_us;   /* of the last PING on it */
         uint64_t resync_us; /* when it was disconnected for a snapshot; 0: never */
     } peers[ZK_SERVERS_MAX];
@@ -183,7 +183,7 @@ static void on_peer_send(struct zk_run *zk, const struct sim_event *event)
         peer->conn = event->conn;
         peer->synced = false;
     } else if (strcmp(name, "UPTODATE") == 0) {
-        peer->synced = peer->synced || peer->conn == event->conn;
+        peer->synced = peer->conn == event->conn && zk->servers[event->peer].role != ROLE_OBSERVING;
     } else if (strcmp(name, "PING") == 0 && is_judged(zk, event->process)) {
         peer->open_us = sim_step_mono_us(zk->run->sim, event->process);
         check_has_stopped(zk, event->process);

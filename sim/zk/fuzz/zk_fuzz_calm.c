@@ -413,6 +413,7 @@ void fuzz_write_calm(struct fuzz *fuzz)
     theme = draw_theme(fuzz);
     fuzz->exact =
         theme->form == THEME_FRAGILE || (theme->form == THEME_USUAL && !fuzz_had(fuzz, KIND_EVENT));
+    fuzz->tunnelled = fuzz_has(fuzz, BIT(TUNNELS));
     fuzz->kinds = fuzz->drawn = BIT(CALM);
     fuzz_enter(fuzz, WORLD_CLIENTS);
     theme->write(fuzz);

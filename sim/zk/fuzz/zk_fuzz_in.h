@@ -140,6 +140,7 @@ struct fuzz {
     bool idle, busy;            /* the clients repeat no requests, or very many */
     bool has_lied;              /* a disk has ignored fsync */
     bool exact;                 /* the world expects particular results at particular times */
+    bool tunnelled;             /* its theme gets the lines of `tunnels` */
     bool own_members;           /* its theme chooses weights or changes the membership */
     struct fuzz_scene {         /* what several lines have in common */
         uint64_t focus, faulty; /* ids of servers; a focus of 0 is FUZZ_LEADER */

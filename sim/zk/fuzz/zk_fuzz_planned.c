@@ -131,7 +131,9 @@ static void put_dying_follower(struct fuzz *fuzz, uint64_t round)
     fuzz_print(fuzz, "L# hand-over\non        L# notes retired\n", round, round);
     fuzz_print(fuzz, "          start all\n          crash follower # for 3s\n",
                fuzz_between(fuzz, 1, followers));
-    fuzz_print(fuzz, "at +1ms\nwithin 1800ms <expect> leader ready\n");
+    /* A proxy hides the successor's death, so the old leader waits a tick for it. */
+    fuzz_print(fuzz, "at +1ms\nwithin #ms <expect> leader ready\n",
+               1800 + (fuzz->tunnelled ? fuzz->tick_ms : 0));
 }
 
 void fuzz_write_planned_rounds(struct fuzz *fuzz)
