@@ -22,6 +22,11 @@
 #include <time.h>
 #include <unistd.h>
 
+/* A leader steps down for a voter with a later epoch, but not for any other server. */
+#define SERVER_EPOCH_ADVICE                                                                      \
+    ". If this repeats, check that this server's dataDir belongs to this ensemble. If it does, " \
+    "run the admin command hand_over on the leader until its epoch is high enough"
+
 /* Enough for a message with two paths, or with the server lines of a large ensemble. */
 #define SERVER_TRACE_MAX 16384u
 #define SERVER_LINE_MAX  (SERVER_TRACE_MAX + SERVER_LOG_STAMP)
@@ -269,9 +274,10 @@ static const char *server_trace_text(const struct effect *trace, char room[SERVE
                  server_role_name(trace->a), server_epoch(trace->b, epoch), trace->c);
         break;
     case TRACE_RETIRED:
-        snprintf(room, SERVER_TRACE_MAX, "this server stops %s: %.*s (reason: %s)",
+        snprintf(room, SERVER_TRACE_MAX, "this server stops %s: %.*s (reason: %s)%s",
                  server_role_name(trace->a), (int)trace->bytes.len, (const char *)trace->bytes.at,
-                 reason_code(reason_of(trace->bytes)));
+                 reason_code(reason_of(trace->bytes)),
+                 reason_of(trace->bytes) == REASON_LEADER_EPOCH_LOWER ? SERVER_EPOCH_ADVICE : "");
         level = "WARN";
         break;
     case TRACE_SYNC_CHOICE:

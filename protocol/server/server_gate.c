@@ -102,7 +102,7 @@ static void gate_admit(struct gate_step *step, struct gate_entry *entry)
     in.opened.listener = entry->dialed ? 0 : entry->port;
     in.opened.peer = span_make(entry->address, entry->address_len);
     if (in.opened.listener == LISTENER_QUORUM && entry->phase == GATE_LOGIN) {
-        zab_leader_on_handshake(&step->server->leader, in.mono_us);
+        zab_leader_on_login(&step->server->leader, in.mono_us);
     }
     server_route(step->server, step->fx, &in);
     if (!entry->dialed) {

@@ -213,8 +213,10 @@ void zab_leader_on_scanned(struct zab_leader *leader, struct fx *fx, uint64_t no
 /* Drop a learner for invalid input. Does nothing if it is already gone. */
 void zab_leader_refuse(struct zab_leader *leader, struct fx *fx, uint32_t conn, enum reason why);
 void zab_leader_refuse_all(struct zab_leader *leader, struct fx *fx, enum reason why);
-/* A TLS handshake on the quorum port has made progress, or a SASL login has ended. The learner's next
- * bytes need another round trip, so a new leader's wait for its quorum begins again. */
+/* A learner has finished its SASL login. Its first packet needs another round trip, so a new leader
+ * waits at least half a tick more for its quorum. */
+void zab_leader_on_login(struct zab_leader *leader, uint64_t now_us);
+/* A TLS handshake on the quorum port has made progress, so that wait begins again. */
 void zab_leader_on_handshake(struct zab_leader *leader, uint64_t now_us);
 /* Call it directly before a barrier: the learners that would not wait for it get pings meanwhile. */
 void zab_leader_keep_alive(const struct zab_leader *leader, struct fx *fx);

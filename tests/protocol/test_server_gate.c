@@ -240,8 +240,8 @@ START_TEST(test_a_learner_is_served_after_its_login_however_the_bytes_arrive)
 }
 END_TEST
 
-/* Server 3 votes for the server, and then needs `login_us` to log in on its quorum port. */
-static void elect_with_a_slow_login(uint64_t login_us)
+/* Server 3 votes for the server, and connects to its quorum port. */
+static void elect_and_connect(void)
 {
     boot(TWO_VOTERS REQUIRED DIGEST);
     open_from(OTHER, ELECTION_PORT, "10.0.0.3:1");
@@ -258,6 +258,11 @@ static void elect_with_a_slow_login(uint64_t login_us)
     ck_assert_int_eq(view().role, ROLE_LEADING);
 
     open_from(PEER, QUORUM_PORT, "10.0.0.3:2");
+}
+
+static void elect_with_a_slow_login(uint64_t login_us)
+{
+    elect_and_connect();
     begin_login(PEER, "right");
     served_run(&server, login_us);
     bytes_clear(&server.sent);
@@ -279,6 +284,16 @@ START_TEST(test_a_new_leader_gives_up_if_nothing_follows_a_login)
 {
     elect_with_a_slow_login(2000000);
     served_run(&server, 600000);
+    ck_assert_int_ne(view().role, ROLE_LEADING);
+    finish();
+}
+END_TEST
+
+/* A proxy's health check looks like this. */
+START_TEST(test_a_new_leader_awaits_no_connection_that_sends_nothing)
+{
+    elect_and_connect();
+    served_run(&server, 1000000);
     ck_assert_int_ne(view().role, ROLE_LEADING);
     finish();
 }
@@ -697,6 +712,7 @@ Suite *suite_server_gate(void)
                         2);
     tcase_add_loop_test(tcase, test_a_new_leader_awaits_the_first_packet_after_a_login, 0, 12);
     tcase_add_test(tcase, test_a_new_leader_gives_up_if_nothing_follows_a_login);
+    tcase_add_test(tcase, test_a_new_leader_awaits_no_connection_that_sends_nothing);
     tcase_add_loop_test(tcase, test_a_peer_without_login_replaces_no_connection, 0, 4);
     tcase_add_loop_test(tcase, test_a_nudge_without_login_is_answered_only_if_none_is_required, 0,
                         2);

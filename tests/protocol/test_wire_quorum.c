@@ -299,6 +299,32 @@ START_TEST(test_learner_forms)
 }
 END_TEST
 
+START_TEST(test_the_limit_of_silence_follows_its_magic_number)
+{
+    uint8_t data[28] = {[7] = 5, [9] = 1, [20] = 'T', 'R', 'R', '1', 0, 0, 0x27, 0x10};
+    struct wire_learner learner;
+    struct wire_packet packet;
+    struct bytes out;
+    size_t used;
+
+    ck_assert_int_eq(wire_learner_decode(span_make(data, 28), &learner), ERR_OK);
+    ck_assert(learner.extended);
+    ck_assert_int_eq(learner.silence_ms, 10000);
+    bytes_init(&out, &heap.mem);
+    wire_learner_put(&out, PACKET_FOLLOWERINFO, 0, &learner);
+    ck_assert_int_eq(wire_packet_next(bytes_span(&out), 99, &packet, &used), ERR_OK);
+    ck_assert(span_equal(packet.data, span_make(data, 28)));
+    bytes_drop(&out);
+
+    ck_assert_int_eq(wire_learner_decode(span_make(data, 27), &learner), ERR_OK);
+    ck_assert(!learner.extended);
+    data[23] = '2'; /* some other extension */
+    ck_assert_int_eq(wire_learner_decode(span_make(data, 28), &learner), ERR_OK);
+    ck_assert(!learner.extended);
+    ck_assert_int_eq(learner.silence_ms, 0);
+}
+END_TEST
+
 START_TEST(test_short_data_is_refused)
 {
     uint8_t data[16] = {0};
@@ -345,6 +371,7 @@ Suite *suite_wire_quorum(void)
     tcase_add_test(tcase, test_packets_in_a_stream);
     tcase_add_test(tcase, test_packet_limits);
     tcase_add_test(tcase, test_learner_forms);
+    tcase_add_test(tcase, test_the_limit_of_silence_follows_its_magic_number);
     tcase_add_test(tcase, test_short_data_is_refused);
     tcase_add_test(tcase, test_auth_peek);
     suite_add_tcase(suite, tcase);

@@ -119,6 +119,26 @@ START_TEST(test_a_login_or_the_setting_suspends_the_deadline_for_a_quorum)
 }
 END_TEST
 
+START_TEST(test_handshakes_defer_the_deadline_only_until_init_limit)
+{
+    uint64_t elected_us;
+
+    bench_open(&bench, 3, 3, 6);
+    bench.config.tick_ms = 2000;
+    bench.config.init_ticks = 10;
+    elected_us = bench.now_us;
+    zab_leader_start(&bench.leader, &bench.fx, bench.now_us, 2);
+    while (bench.leader.phase != LEADER_RETIRED) {
+        ck_assert_uint_lt(bench.now_us - elected_us, 30000000);
+        zab_leader_on_handshake(&bench.leader, bench.now_us);
+        bench.now_us += 500000;
+        zab_leader_on_time(&bench.leader, &bench.fx, bench.now_us);
+    }
+    ck_assert_uint_eq(bench.now_us - elected_us, 20000000);
+    bench_close(&bench);
+}
+END_TEST
+
 START_TEST(test_a_follower_with_a_later_history_is_not_led)
 {
     bench_open(&bench, 3, 3, 2);
@@ -672,6 +692,7 @@ Suite *suite_zab(void)
     tcase_add_test(discovery, test_an_epoch_that_nobody_can_promise_any_more_is_given_up);
     tcase_add_test(discovery, test_the_deadline_for_a_quorum_doubles_up_to_init_limit);
     tcase_add_test(discovery, test_a_login_or_the_setting_suspends_the_deadline_for_a_quorum);
+    tcase_add_test(discovery, test_handshakes_defer_the_deadline_only_until_init_limit);
     tcase_add_test(discovery, test_a_follower_with_a_later_history_is_not_led);
     tcase_add_test(discovery, test_a_voter_that_accepted_a_later_epoch_ends_the_leadership);
     tcase_add_test(discovery, test_an_observer_is_never_counted);
