@@ -344,7 +344,7 @@ static const struct theme {
     {fuzz_write_slow_logs, 3, 5, 3, THEME_USUAL},
     {fuzz_write_distant, 3, 5, 1, THEME_USUAL},
     {fuzz_write_needed_followers, 3, 5, 2, THEME_USUAL},
-    {fuzz_write_long_sync_limit, 3, 5, 2, THEME_USUAL},
+    {fuzz_write_long_sync_limit, 3, 5, 3, THEME_USUAL},
     {fuzz_write_long_outage, 3, 5, 1, THEME_USUAL},
 };
 

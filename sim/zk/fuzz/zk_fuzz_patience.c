@@ -63,7 +63,7 @@ void fuzz_write_needed_followers(struct fuzz *fuzz)
 
 #define LONG_TICK_MS UINT64_C(500)
 
-/* Each fsync takes about as long as the limit of silence, but far less than syncLimit. */
+/* Each fsync takes longer than the limit of silence, but far less than syncLimit. */
 static void put_slow_ensemble(struct fuzz *fuzz, uint64_t silence_ms)
 {
     const bool reconfigures = fuzz_one_in(fuzz, 2);
@@ -71,8 +71,8 @@ static void put_slow_ensemble(struct fuzz *fuzz, uint64_t silence_ms)
     fuzz_set(fuzz, reconfigures ? FUZZ_RECONFIG
                                 : "jute.maxbuffer=70000\nterrarium.bufferBytes=1000000\n"
                                   "terrarium.flightBytes=2000000\nterrarium.serveStaleData=true");
-    fuzz_print(fuzz, "slow [all|followers|leader] #ms for 10s\n",
-               fuzz_between(fuzz, silence_ms / 2, 3000));
+    fuzz_print(fuzz, "slow [all|followers|followers|leader] #ms for 10s\n",
+               fuzz_between(fuzz, silence_ms, 3500));
     fuzz_print(fuzz, reconfigures ? "at +[1..2000]ms c1 reconfig add=s1\n"
                                   : "at +[1..2000]ms c1 set /x0 bytes=60000 times=[10..25]\n");
     fuzz_print(fuzz, "at +20s\nwithin 20s <expect> converged all\n");
@@ -84,7 +84,7 @@ void fuzz_write_long_sync_limit(struct fuzz *fuzz)
 {
     static const char *const cuts[] = {"cut L <-> followers", "cut followers -> L",
                                        "cut L -> followers", "pause followers"};
-    const uint64_t silence_ms = fuzz_between(fuzz, 2 * LONG_TICK_MS, 5 * LONG_TICK_MS);
+    const uint64_t silence_ms = fuzz_between(fuzz, 2 * LONG_TICK_MS, 4 * LONG_TICK_MS);
 
     fuzz->tick_ms = LONG_TICK_MS;
     fuzz_add_options(fuzz, " sync=60");
