@@ -85,8 +85,8 @@ void net_add_client(uint32_t host, struct span bytes)
 static void on_end_effect(uint32_t end, const struct effect *effect)
 {
     if (effect->kind == FX_SEND) {
-        ENSURE(effect->tell_drained !=
-               SEND_KEEPALIVE); /* syncLimit is below the limit of silence */
+        /* With this syncLimit, there is no limit of silence. */
+        ENSURE(effect->tell_drained != SEND_KEEPALIVE);
         send_to(end ^ 1, effect->bytes);
         if (effect->tell_drained != 0) {
             post(end, (struct event){.kind = EVENT_DRAINED});
