@@ -1,6 +1,8 @@
 /* zk_fuzz_tunnels.c - links that lead through proxies, or that begin with a handshake. */
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
+#define HANDSHAKE_MOST UINT64_C(4) /* round trips, as in the lines below */
+
 /* Lasting properties of the links between servers. None of them is a fault, so they leave the
  * expectations of a theme valid. */
 static const char *const lasting[] = {
@@ -50,9 +52,11 @@ void fuzz_write_tunnels(void *context)
  * round trips, and no server has a reason to give up on another one meanwhile. */
 void fuzz_write_distant(struct fuzz *fuzz)
 {
-    const uint64_t one_way_ms = fuzz_spread(fuzz, 20, 300);
-    const uint64_t handshake = fuzz_below(fuzz, 5);
-    const uint64_t failover_ms = 600 + one_way_ms * (16 + 2 * handshake);
+    const uint64_t one_way_ms = fuzz_between(fuzz, 20, 300);
+    const uint64_t handshake = fuzz_between(fuzz, 0, HANDSHAKE_MOST);
+    /* An election and a synchronisation take five round trips. A proxy can add a failed attempt. */
+    const uint64_t round_trips = fuzz->tunnelled ? 8 + 2 * HANDSHAKE_MOST : 6 + handshake;
+    const uint64_t failover_ms = 400 + 2 * one_way_ms * round_trips;
 
     fuzz->tick_ms = 2000;
     fuzz->clients = 0;
