@@ -206,7 +206,8 @@ void zab_learner_weigh_backlog(struct zab_learner *learner, struct fx *fx)
 
     if (learner->phase != LEARNER_LEFT || learner->tree_broken || backlog_us <= replay_us ||
         !learner->deps.config->resync_needed_followers ||
-        backlog_us - replay_us <= zab_resync_us(learner->deps.config, *learner->deps.tree, &pace)) {
+        backlog_us - replay_us <=
+            zab_discard_us(learner->deps.config, *learner->deps.tree, &pace)) {
         return;
     }
     fx_trace(fx, TRACE_DISCARDS, (uint64_t)store_durable_zxid(learner->deps.store),

@@ -14,8 +14,13 @@
 #define RESYNC_INIT_PARTS 4u
 /* The backlog must take so many times as long as the snapshot, whose size is only an estimate. */
 #define RESYNC_MARGIN 4u
-/* Both epoch files, the snapshot, its name and the removal of the old files, one after another. */
-#define RESYNC_FSYNCS 8u
+/* The fsyncs of a follower, one after another, as counted on real servers. Any return takes those of
+ * the epoch files and of a new log. A snapshot adds a reload, its own, and the removal of the old
+ * files. If its part exceeds initLimit, the follower keeps it, and needs new epoch files again. */
+#define REJOIN_FSYNCS  6u
+#define RESYNC_FSYNCS  20u
+#define INSTALL_FSYNCS 10u
+#define RETRY_FSYNCS   4u
 
 uint64_t zab_pace_us(const struct zab_pace *pace, uint64_t bytes)
 {
@@ -27,13 +32,23 @@ uint64_t zab_resync_us(const struct config *config, const struct tree *tree,
                        const struct zab_pace *pace)
 {
     const uint64_t tick_us = config_us(config->tick_ms);
-    const uint64_t most_us = tick_us * (uint64_t)config->init_ticks / RESYNC_INIT_PARTS;
+    const uint64_t init_us = tick_us * (uint64_t)config->init_ticks;
     const uint64_t snapshot_us = zab_pace_us(pace, image_estimate_bytes(tree));
+    const bool retries = INSTALL_FSYNCS * pace->gap_us + snapshot_us > init_us;
 
-    if (snapshot_us > most_us || pace->gap_us > most_us) {
+    if (snapshot_us > init_us / RESYNC_INIT_PARTS || pace->gap_us > init_us / RESYNC_INIT_PARTS) {
         return UINT64_MAX;
     }
-    return RESYNC_MARGIN * snapshot_us + RESYNC_FSYNCS * pace->gap_us + tick_us;
+    return RESYNC_MARGIN * snapshot_us +
+           (RESYNC_FSYNCS + (retries ? RETRY_FSYNCS : 0)) * pace->gap_us + tick_us;
+}
+
+uint64_t zab_discard_us(const struct config *config, const struct tree *tree,
+                        const struct zab_pace *pace)
+{
+    const uint64_t resync_us = zab_resync_us(config, tree, pace);
+
+    return resync_us == UINT64_MAX ? UINT64_MAX : resync_us - REJOIN_FSYNCS * pace->gap_us;
 }
 
 /* ---- measuring ---- */
@@ -68,6 +83,20 @@ static bool resync_measure(const struct zab_leader *leader, struct zab_peer *pee
     return ends;
 }
 
+/* Has another follower only just fallen behind? The quorum may need that one too. */
+static bool resync_awaits_measurement(const struct zab_leader *leader, uint64_t now_us)
+{
+    for (struct list *link = leader->peers.next; link != &leader->peers; link = link->next) {
+        const struct zab_meter *meter = &LIST_ITEM(link, struct zab_peer, link)->meter;
+
+        if (meter->runs && meter->pace.bytes == 0 &&
+            now_us - meter->since_us < 2 * config_us(leader->deps.config->tick_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- deciding ---- */
 
 /* How long a follower needs until it can acknowledge a new proposal. */
@@ -85,15 +114,20 @@ static struct resync_outlook resync_outlook_of(const struct zab_leader *leader,
     uint64_t unsent = zab_link_unsent(&peer->wire);
     uint64_t backlog_us;
     uint64_t resync_us;
+    uint64_t received_us;
 
     if (pace->bytes == 0 || leader->commit_place.bytes <= peer->place.bytes) {
         return (struct resync_outlook){0};
     }
     backlog_us = zab_pace_us(pace, behind);
     resync_us = zab_resync_us(leader->deps.config, *leader->deps.tree, pace);
-    if (resync_us != UINT64_MAX && !peer->extended && behind > unsent) {
-        /* Apache and earlier releases log all that they have received before they return. */
-        resync_us += zab_pace_us(pace, behind - unsent);
+    /* It logs what it has received before it returns, unless it discards that. Apache and earlier
+     * releases never do. */
+    received_us = zab_pace_us(pace, behind > unsent ? behind - unsent : 0);
+    if (resync_us != UINT64_MAX &&
+        (!peer->extended ||
+         received_us <= zab_discard_us(leader->deps.config, *leader->deps.tree, pace))) {
+        resync_us += received_us;
     }
     return (struct resync_outlook){.backlog_us = backlog_us,
                                    .ready_us = resync_us < backlog_us ? resync_us : backlog_us};
@@ -161,7 +195,8 @@ void zab_resync_on_lagging_ack(struct zab_leader *leader, struct fx *fx, struct 
     struct list *next;
 
     if (!resync_measure(leader, peer, moved, now_us) || leader->handing_over ||
-        !leader->deps.config->resync_needed_followers) {
+        !leader->deps.config->resync_needed_followers ||
+        resync_awaits_measurement(leader, now_us)) {
         return;
     }
     /* All at once, because the loss of the first one may end this leadership. */

@@ -20,5 +20,8 @@ uint64_t zab_pace_us(const struct zab_pace *pace, uint64_t bytes);
  * UINT64_MAX if it might not end within initLimit, so that every attempt could fail. */
 uint64_t zab_resync_us(const struct config *config, const struct tree *tree,
                        const struct zab_pace *pace);
+/* The same for a follower that has lost its leader, and so must synchronise in any case. */
+uint64_t zab_discard_us(const struct config *config, const struct tree *tree,
+                        const struct zab_pace *pace);
 
 #endif

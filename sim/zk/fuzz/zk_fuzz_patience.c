@@ -4,12 +4,14 @@
 
 /* ---- followers that lag, and then are needed ---- */
 
+#define RESYNC_FSYNCS 24u /* the most that the leader expects a snapshot to cost */
+
 /* The first `count` followers fall behind by up to `backlog_ms`. Returns the longest outage that this
  * may cause. */
 static uint64_t put_narrow_links(struct fuzz *fuzz, uint64_t count)
 {
     const uint64_t kib = fuzz_between(fuzz, 60, 120);
-    const uint64_t backlog_ms = fuzz_between(fuzz, 15000, 40000);
+    const uint64_t backlog_ms = fuzz_between(fuzz, 20000, 50000);
     const uint64_t tree_ms = fuzz_one_in(fuzz, 3) ? fuzz_spread(fuzz, 100, 8000) : 1;
     const uint64_t bytes = fuzz_spread(fuzz, 4000, 30000);
 
@@ -20,8 +22,9 @@ static uint64_t put_narrow_links(struct fuzz *fuzz, uint64_t count)
     }
     fuzz_print(fuzz, "every #us until 4s c1 set /x0 \"$n,\" bytes=#\n",
                2000000 / (kib * backlog_ms / bytes), bytes);
-    /* A snapshot is sent only if it takes at most a quarter of initLimit. */
-    return tree_ms < 2000 ? 9000 + 4 * tree_ms : 9000 + backlog_ms;
+    /* A snapshot is sent only if it takes at most a quarter of initLimit. The leader cannot tell
+     * the time of one packet from that of an fsync. */
+    return 12000 + (tree_ms < 2000 ? 4 * tree_ms + RESYNC_FSYNCS * bytes / kib : backlog_ms);
 }
 
 /* The log takes about a megabyte with each fsync. */
@@ -34,7 +37,7 @@ static uint64_t put_slow_disks(struct fuzz *fuzz, uint64_t count)
         fuzz_print(fuzz, "          slow follower # #ms\n", server, sync_ms);
     }
     fuzz_print(fuzz, "every [16..20]ms until 4s c1 set /x0 \"$n,\" bytes=300000\n");
-    return 4000 + 14 * sync_ms;
+    return 4000 + RESYNC_FSYNCS * sync_ms;
 }
 
 /* A minority lags, which harms no one. Then so many others die that the quorum needs some of it. */
@@ -46,7 +49,7 @@ void fuzz_write_needed_followers(struct fuzz *fuzz)
     uint64_t outage_ms;
 
     fuzz->tick_ms = 2000;
-    fuzz_add_options(fuzz, " memory=256");
+    fuzz_add_options(fuzz, " memory=1024");
     fuzz_put(fuzz, "client    c1 timeout=40s reopen=yes\n");
     fuzz_begin_timeline(fuzz);
     fuzz_put(fuzz, "at 1s     c1 move leader\nat 1200ms c1 create /x0\n");
