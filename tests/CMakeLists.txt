@@ -90,9 +90,8 @@ endforeach()
 
 # The bounded search of failovers. Unlike the unit tests, it is optimised.
 file(GLOB failover_sources CONFIGURE_DEPENDS failover/*.c)
-add_executable(failover_search ${failover_sources}
-               "$<FILTER:$<TARGET_OBJECTS:sim_commands>,INCLUDE,/command/[a-z_]*\\.c\\.o$>")
-target_link_libraries(failover_search PRIVATE protocol sim terrarium_flags)
+add_executable(failover_search ${failover_sources})
+target_link_libraries(failover_search PRIVATE command protocol sim terrarium_flags)
 add_dependencies(checks failover_search)
 
 # The command-line program with the toy protocol from tests/sim, for testing messages and exit codes.

@@ -97,6 +97,11 @@ enum zk_op {
 const char *zk_op_name(int32_t op);
 bool zk_op_known(int32_t op);
 
+static inline bool zk_is_create(int32_t op)
+{
+    return op == OP_CREATE || op == OP_CREATE2 || op == OP_CREATE_CONTAINER || op == OP_CREATE_TTL;
+}
+
 /* Types of watch events as sent by a server; the negative and the removal types exist in clients
  * only. */
 #define ZK_EVENT_MAP(X)                            \

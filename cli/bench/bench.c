@@ -1,12 +1,12 @@
 /* bench.c - the options of `terrarium bench`, and its exit code. */
 #include "cli/bench/bench_in.h"
 
+#include "base/quantity.h"
 #include "cli/cli.h"
 #include "cli/shell/shell_keys.h"
 #include "command/files.h"
+#include "command/gnuplot.h"
 #include "protocol/config/properties.h"
-#include "sim/report/plot_file.h"
-#include "sim/scenario/scenario.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -194,7 +194,7 @@ static bool read_numbers(given_options given, struct study *study)
     plan->threads = plan->threads < plan->sessions ? plan->threads : plan->sessions;
     plan->outstanding = given[OPTION_HISTORY] && !given[OPTION_OUTSTANDING] ? 1 : plan->outstanding;
     if (given[OPTION_SWEEP] &&
-        (!scn_read_time(span_text(given[OPTION_SWEEP]), false, &bound_us) || bound_us <= 0)) {
+        (!quantity_read_time(span_text(given[OPTION_SWEEP]), false, &bound_us) || bound_us <= 0)) {
         return refuse("--sweep", "expected a bound on the 99th percentile, such as 10ms or 500us");
     }
     study->bound_us = (uint64_t)bound_us;

@@ -7,7 +7,7 @@
 #include "cli/bench_script.h" /* by CMake: bench_script has the bytes of bench.gp */
 #include "cli/cli.h"
 #include "command/files.h"
-#include "sim/report/plot_file.h"
+#include "command/gnuplot.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -2,9 +2,9 @@
 #include "cli/print.h"
 #include "cli/store/log_copy.h"
 #include "command/json.h"
+#include "protocol/lines/zk_lines.h"
 #include "protocol/store/history.h"
 #include "protocol/store/store_log.h"
-#include "sim/zk/report/zk_lines.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
 #include "command/files.h"
 #include "command/json.h"
 #include "protocol/config/config.h"
+#include "protocol/lines/zk_lines.h"
 #include "protocol/store/store_aside.h"
-#include "sim/zk/report/zk_lines.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,6 @@
 #include "cli/testserver/testing_line.h"
 
+#include "base/quantity.h"
 #include "protocol/request/session.h"
 #include "protocol/server/server.h"
 #include "sim/scenario/scenario.h"
@@ -141,7 +142,7 @@ bool testing_take_time(struct span *rest, uint64_t *time_us, struct text *why)
     struct span word = testing_take_word(rest);
     int64_t read_us;
 
-    if (!scn_read_time(word, false, &read_us) || read_us <= 0 || read_us > TIME_MAX_US) {
+    if (!quantity_read_time(word, false, &read_us) || read_us <= 0 || read_us > TIME_MAX_US) {
         return testing_expected(why, "a duration from 1us to 1000h, such as 500ms", word);
     }
     *time_us = (uint64_t)read_us;

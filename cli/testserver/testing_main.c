@@ -1,5 +1,6 @@
 #define _GNU_SOURCE /* ppoll */
 #include "cli/testserver/testing_main.h"
+#include "base/quantity.h"
 #include "cli/testserver/testing.h"
 #include "command/files.h"
 #include "command/json.h"
@@ -382,7 +383,7 @@ static bool take_delay(const char *value, uint64_t *delay_us)
 {
     int64_t time_us;
 
-    if (!scn_read_time(span_text(value), false, &time_us) || time_us <= 0 ||
+    if (!quantity_read_time(span_text(value), false, &time_us) || time_us <= 0 ||
         time_us > DELAY_MAX_US) {
         cli_error("--delay", "expected a duration of at most 10s, such as 1ms");
         return false;

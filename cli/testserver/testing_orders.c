@@ -1,4 +1,5 @@
 #include "base/nearest.h"
+#include "base/quantity.h"
 #include "cli/testserver/testing_line.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
@@ -75,7 +76,7 @@ static bool advance(struct testing *testing, struct span rest, struct text *why)
     int64_t zero_us;
     uint64_t time_us;
 
-    if (scn_read_time(text_trim(rest), false, &zero_us) && zero_us == 0) {
+    if (quantity_read_time(text_trim(rest), false, &zero_us) && zero_us == 0) {
         text_str(why, "advancing the clock by 0 has no effect");
         return testing_warn(testing, why);
     }

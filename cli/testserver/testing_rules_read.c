@@ -1,5 +1,6 @@
 #include "base/array.h"
 #include "base/nearest.h"
+#include "base/quantity.h"
 #include "cli/testserver/testing_line.h"
 #include "cli/testserver/testing_rules.h"
 #include "sim/scenario/scenario.h"
@@ -170,7 +171,7 @@ static bool read_delay(struct testing *testing, struct testing_effect *effect, s
     struct span rest = *words;
     int64_t delay_us;
 
-    if (scn_read_time(testing_take_word(&rest), false, &delay_us) && delay_us == 0) {
+    if (quantity_read_time(testing_take_word(&rest), false, &delay_us) && delay_us == 0) {
         *words = rest;
         text_str(why, "a delay of 0 has no effect; write \"normal\" instead");
         return testing_warn(testing, why);

@@ -1,6 +1,6 @@
 #include "cli/testserver/testing.h"
+#include "protocol/lines/zk_acl_text.h"
 #include "protocol/wire/wire_client.h"
-#include "sim/zk/zk_multi.h"
 
 #include <stdio.h>
 #include <string.h>

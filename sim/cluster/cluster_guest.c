@@ -4,6 +4,7 @@
 #include "sim/cluster/cluster_in.h"
 
 #include "base/array.h"
+#include "base/quantity.h"
 #include "sim/byzantine.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
@@ -644,7 +645,7 @@ static const struct guest *variant_of(const struct guest *base, const struct scn
         choice.durable =
             span_is(token->key, "durable") ? span_is(token->text, "yes") : choice.durable;
         choice.zookeeper |= span_is(token->key, "zookeeper") && !is_maelstrom(base);
-        if (span_is(token->key, "recovery") && scn_read_time(token->text, false, &time_us) &&
+        if (span_is(token->key, "recovery") && quantity_read_time(token->text, false, &time_us) &&
             time_us > RECOVERY_ALLOWED_US && time_us <= SERVICE_RECOVERY_MAX_US) {
             choice.recovery_us = (uint64_t)time_us;
         }

@@ -1,6 +1,7 @@
 #include "sim/cmd/sim_check_service.h"
 #include "base/encoding.h"
 #include "command/files.h"
+#include "command/gnuplot.h"
 #include "command/json.h"
 #include "sim/cmd/commands.h"
 #include "sim/history/history.h"

@@ -1,6 +1,7 @@
 #include "sim/campaign/explore_jobs.h"
 
 #include "base/mem.h"
+#include "base/quantity.h"
 #include "command/files.h"
 #include "sim/campaign/explore_report.h"
 #include "sim/cmd/commands.h"
@@ -111,7 +112,7 @@ static bool parse_durations(const char *value, struct explore_options *options)
     options->duration_count = 0;
     for (const char *list = value; list != NULL;) {
         int64_t time_us = 0;
-        bool good = scn_read_time(next_item(&list), false, &time_us) && time_us > 0 &&
+        bool good = quantity_read_time(next_item(&list), false, &time_us) && time_us > 0 &&
                     time_us <= DURATION_US_MAX && options->duration_count < EXPLORE_DURATIONS_MAX;
 
         for (uint32_t i = 0; i < options->duration_count; i++) {
@@ -133,7 +134,7 @@ static bool parse_gap(const char *value, struct explore_options *options)
 {
     int64_t time_us = 0;
 
-    if (!scn_read_time(span_text(value), false, &time_us)) {
+    if (!quantity_read_time(span_text(value), false, &time_us)) {
         fprintf(cli_message(), "--gap: expected a time such as 20ms, found \"%s\"\n", value);
         return false;
     }

@@ -1,6 +1,7 @@
 /* sim_run_keep.c - the options --keep, --core and --stacks of `sim run`. */
 #include "sim/cmd/sim_run.h"
 
+#include "base/quantity.h"
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/inspect/folder.h"
@@ -19,7 +20,7 @@ bool sim_keep_parse_core(const char *value, struct sim_keep *keep)
     if (strcmp(value, "failure") == 0) {
         return true;
     }
-    if (!scn_read_time(span_text(value), false, &time_us)) {
+    if (!quantity_read_time(span_text(value), false, &time_us)) {
         fprintf(cli_message(),
                 "--core: expected `failure` or a time such as 1500ms, found \"%s\"\n", value);
         return false;

@@ -1,6 +1,7 @@
 #include "sim/cmd/sim_run.h"
 
 #include "command/files.h"
+#include "command/gnuplot.h"
 #include "sim/cmd/commands.h"
 #include "sim/cmd/sim_check_service.h"
 #include "sim/load/guests.h"

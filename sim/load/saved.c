@@ -1,5 +1,6 @@
 #include "sim/load/saved.h"
 
+#include "base/quantity.h"
 #include "command/command.h"
 #include "sim/inspect/checker.h"
 #include "sim/load/host.h"
@@ -306,7 +307,7 @@ struct nearby_rules saved_nearby_rules(const struct scenario *scenario)
     rules.own_workload = rules.violated.len == 0 || saved_comment(scenario, EXPLORED).len > 0 ||
                          saved_comment(scenario, SAVED_OWN_WORKLOAD).len > 0;
     /* A checker judges the end of the run, which must then stay where it is. */
-    if (checker_command() == NULL && scn_read_time(take_word(&rest), false, &failed_us)) {
+    if (checker_command() == NULL && quantity_read_time(take_word(&rest), false, &failed_us)) {
         rules.failed_us = (uint64_t)failed_us;
     }
     return rules;

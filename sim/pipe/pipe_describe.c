@@ -1,4 +1,5 @@
 /* pipe_describe.c - converts the program's first line into the tables of a struct guest. */
+#include "base/quantity.h"
 #include "base/strings.h"
 #include "sim/pipe/pipe_entries.h"
 #include "sim/scenario/scenario.h"
@@ -241,7 +242,7 @@ static uint64_t take_time(struct text *why, const struct pipe_object *object, ui
     }
     if (object->values[member].kind == PIPE_IS_NUMBER
             ? !pipe_decode_number(&object->values[member], &time_us) || time_us <= 0
-            : !scn_read_time(text, false, &time_us) || time_us <= 0) {
+            : !quantity_read_time(text, false, &time_us) || time_us <= 0) {
         pipe_reject(why,
                     "a time in \"service\" must be greater than 0 and written like \"500ms\", not ",
                     pipe_keep_member(object, member));

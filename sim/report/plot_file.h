@@ -4,18 +4,12 @@
 
 #include "sim/runner/runner.h"
 
-/* Check that the file type is supported. Prints an error on failure. */
-bool cli_plot_name(const char *path);
-/* Check that gnuplot is installed and the file can be written. Prints an error on failure. */
-bool cli_plot_ready(const char *path);
 /* Parse "130ms..160ms". Prints an error on failure. */
 bool cli_window(const char *text, uint64_t window_us[2]);
 /* Run gnuplot; prints an error on failure. `path` must have passed cli_plot_name. The window
  * selects a part of the run; {0, 0} selects all of it. */
 bool cli_plot(const char *path, const uint64_t window_us[2], const struct run *run,
               const struct run_report *report);
-/* The same for a gnuplot script that draws to its standard output. This drops `out`. */
-bool cli_plot_script(const char *path, struct bytes *out);
 struct history_ops;
 struct history_result;
 /* The same for the conflicting operations of a violated history. */

@@ -362,8 +362,6 @@ void scenario_explain(const struct scenario *scenario, struct bytes *out);
 void scenario_print_problem(const struct scenario *scenario, const struct scn_problem *problem,
                             struct bytes *out);
 
-/* "10us", "1.5s"; a leading sign is allowed if `sign`. False: not a time. */
-bool scn_read_time(struct span text, bool sign, int64_t *time_us);
 /* The options of the cluster line, as the guest gets them. */
 void scenario_cluster_values(const struct scenario *scenario, struct guest_value *values);
 /* An option of the cluster line; NULL if the guest has no such option. */

@@ -4,6 +4,7 @@
 
 #include "base/ensure.h"
 #include "base/json.h"
+#include "base/quantity.h"
 #include "sim/support/parts.h"
 
 #define REPLAY_MAX 7 /* how far back a replayed record or a copied part can be */
@@ -192,7 +193,7 @@ static bool byz_noise(struct scn_parse *parse, struct scn_byz *lie)
         return false;
     }
     token = scn_peek(parse);
-    if (token != NULL && token->kind == SCN_WORD && scn_read_rate(token->text, false, &ppm)) {
+    if (token != NULL && token->kind == SCN_WORD && quantity_read_rate(token->text, false, &ppm)) {
         lie->rate_ppm = (uint32_t)ppm;
         parse->at++;
     }

@@ -1,3 +1,4 @@
+#include "base/quantity.h"
 #include "sim/scenario/scenario_in.h"
 #include "sim/world/file_events.h"
 
@@ -255,7 +256,7 @@ static bool is_at_limit(const struct scn_parse *parse)
 
     return parse->at + 1 < parse->line->token_count && token->kind == SCN_WORD &&
            (span_is(token->text, "within") || span_is(token->text, "until")) &&
-           scn_read_time(token[1].text, false, &(int64_t){0});
+           quantity_read_time(token[1].text, false, &(int64_t){0});
 }
 
 static bool file_parse(struct scn_parse *parse, struct scn_pattern *pattern)

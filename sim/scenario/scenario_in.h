@@ -56,7 +56,6 @@ uint32_t scn_name_add(struct scn_parse *parse, struct span text, enum scn_name_k
 bool scn_name_shape(struct span text);
 
 /* ---- values: scenario_value.c ---- */
-bool scn_read_rate(struct span text, bool sign, int64_t *ppm);
 bool scn_read_number(struct span text, int64_t *number);
 /* Read a time at the cursor; if it is one, the token is marked as a time and skipped. */
 bool scn_parse_time(struct scn_parse *parse, uint64_t *time_us);

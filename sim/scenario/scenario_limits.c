@@ -1,5 +1,6 @@
 #include "sim/scenario/scenario_in.h"
 
+#include "base/quantity.h"
 #include "sim/scenario/param_limits.h"
 
 /* scenario_limits.c - parameters with the flags of sim/scenario/param_limits.h. */
@@ -31,7 +32,7 @@ static bool is_in_range(const struct guest_param *param, int64_t value)
 
     for (uint32_t i = 0; i < 2; i++) {
         if (!scn_read_number(ends[i], &bounds[i])) {
-            (void)scn_read_time(ends[i], false, &bounds[i]);
+            (void)quantity_read_time(ends[i], false, &bounds[i]);
         }
     }
     return value >= bounds[0] && value <= bounds[1];

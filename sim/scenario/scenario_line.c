@@ -1,6 +1,7 @@
 #include "sim/scenario/scenario_in.h"
 
 #include "base/ensure.h"
+#include "base/quantity.h"
 
 /* parses the rest of a line after its first word, for each kind of line. */
 
@@ -179,8 +180,8 @@ static bool parse_at(struct scn_parse *parse)
         token->text.at[0] == '+') {
         parse->line->relative = true;
     }
-    if (token == NULL || token->kind != SCN_WORD || !scn_read_time(token->text, true, &value) ||
-        value < 0) {
+    if (token == NULL || token->kind != SCN_WORD ||
+        !quantity_read_time(token->text, true, &value) || value < 0) {
         return scn_expected(
             parse, "a time such as 3s, or a delay after the previous line such as +10ms", NULL);
     }

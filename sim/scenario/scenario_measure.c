@@ -5,6 +5,7 @@
 #include "sim/scenario/scenario_in.h"
 
 #include "base/array.h"
+#include "base/quantity.h"
 
 static const struct {
     const char *sign, *words;
@@ -84,7 +85,7 @@ static uint32_t read_rank(struct span word)
     text_init(&text, room, sizeof(room));
     text_span(&text, span_make(word.at + 1, word.len - 1));
     text_char(&text, '%');
-    return scn_read_rate(span_make(text.at, text.len), false, &ppm) ? (uint32_t)ppm : 0;
+    return quantity_read_rate(span_make(text.at, text.len), false, &ppm) ? (uint32_t)ppm : 0;
 }
 
 static bool parse_rank(struct scn_parse *parse, struct scn_measure *measure)
@@ -121,7 +122,8 @@ static bool parse_amount(struct scn_parse *parse, struct scn_measure *measure)
     int64_t value = -1;
 
     measure->share = !counts && (last == '%' || last == 'm');
-    if (!(measure->share ? scn_read_rate(word, false, &value) : scn_read_number(word, &value)) ||
+    if (!(measure->share ? quantity_read_rate(word, false, &value)
+                         : scn_read_number(word, &value)) ||
         value < 0) {
         return scn_expected(parse,
                             counts ? "a number of elections"

@@ -2,108 +2,8 @@
 #include "sim/scenario/scenario_in.h"
 
 #include "base/ensure.h"
+#include "base/quantity.h"
 #include "sim/scenario/param_limits.h"
-
-#define TIME_MAX_US 1000000000000000ll /* 10^9 seconds */
-
-/* Read digits[.digits] and multiply by `unit`; the rest of `text` goes to *unit_text. */
-static bool read_decimal(struct span text, uint64_t *whole, uint64_t *millionths,
-                         struct span *unit_text)
-{
-    size_t at = 0;
-    uint64_t scale = 100000;
-
-    *whole = 0;
-    *millionths = 0;
-    for (; at < text.len && text.at[at] >= '0' && text.at[at] <= '9'; at++) {
-        *whole = *whole * 10 + (uint64_t)(text.at[at] - '0');
-        if (*whole > (uint64_t)TIME_MAX_US) {
-            return false;
-        }
-    }
-    if (at == 0) {
-        return false;
-    }
-    if (at < text.len && text.at[at] == '.') {
-        size_t dot = at++;
-
-        for (; at < text.len && text.at[at] >= '0' && text.at[at] <= '9'; at++) {
-            *millionths += (uint64_t)(text.at[at] - '0') * scale;
-            scale /= 10;
-        }
-        if (at == dot + 1) {
-            return false;
-        }
-    }
-    *unit_text = span_make(text.at + at, text.len - at);
-    return true;
-}
-
-static struct span take_sign(struct span text, bool sign, bool *negative)
-{
-    *negative = false;
-    if (sign && text.len > 0 && (text.at[0] == '+' || text.at[0] == '-')) {
-        *negative = text.at[0] == '-';
-        return span_make(text.at + 1, text.len - 1);
-    }
-    return text;
-}
-
-bool scn_read_time(struct span text, bool sign, int64_t *time_us)
-{
-    static const struct {
-        const char *name;
-        uint64_t us;
-    } units[] = {{"us", 1}, {"ms", 1000}, {"s", 1000000}, {"m", 60000000}, {"h", 3600000000u}};
-    bool negative;
-    uint64_t whole;
-    uint64_t millionths;
-    struct span unit;
-
-    if (!read_decimal(take_sign(text, sign, &negative), &whole, &millionths, &unit)) {
-        return false;
-    }
-    if (unit.len == 0 && whole == 0 && millionths == 0) {
-        *time_us = 0;
-        return true;
-    }
-    for (uint32_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
-        if (span_is(unit, units[i].name)) {
-            if (whole > (uint64_t)TIME_MAX_US / units[i].us) {
-                return false;
-            }
-            *time_us = (int64_t)(whole * units[i].us + millionths * units[i].us / 1000000);
-            *time_us = negative ? -*time_us : *time_us;
-            return true;
-        }
-    }
-    return false;
-}
-
-bool scn_read_rate(struct span text, bool sign, int64_t *ppm)
-{
-    bool negative;
-    uint64_t whole;
-    uint64_t millionths;
-    struct span unit;
-    uint64_t value;
-
-    if (!read_decimal(take_sign(text, sign, &negative), &whole, &millionths, &unit)) {
-        return false;
-    }
-    if (span_is(unit, "%") && whole <= 1000) {
-        value = whole * 10000 + millionths / 100;
-    } else if ((span_is(unit, "ppm") || (unit.len == 0 && whole == 0)) && whole <= 10000000) {
-        value = whole;
-    } else {
-        return false;
-    }
-    if (!sign && value > 1000000) {
-        return false;
-    }
-    *ppm = negative ? -(int64_t)value : (int64_t)value;
-    return true;
-}
 
 bool scn_read_number(struct span text, int64_t *number)
 {
@@ -147,7 +47,8 @@ bool scn_parse_time(struct scn_parse *parse, uint64_t *time_us)
     const struct scn_token *token = scn_peek(parse);
     int64_t value;
 
-    if (token == NULL || token->kind != SCN_WORD || !scn_read_time(token->text, false, &value)) {
+    if (token == NULL || token->kind != SCN_WORD ||
+        !quantity_read_time(token->text, false, &value)) {
         bool bare = token != NULL && scn_read_number(token->text, &value);
 
         return scn_expected(parse,
@@ -308,19 +209,20 @@ static bool read_value(struct scn_parse *parse, const struct guest_param *param,
     case GUEST_NUMBER:
         return scn_read_number(text, &arg->number);
     case GUEST_TIME:
-        return scn_read_time(text, false, &arg->number);
+        return quantity_read_time(text, false, &arg->number);
     case GUEST_RATE:
-        return scn_read_rate(text, false, &arg->number);
+        return quantity_read_rate(text, false, &arg->number);
     case GUEST_OFFSET:
-        return scn_read_time(text, true, &arg->number);
+        return quantity_read_time(text, true, &arg->number);
     case GUEST_SLOPE:
-        return scn_read_rate(text, true, &arg->number);
+        return quantity_read_rate(text, true, &arg->number);
     case GUEST_CHOICE:
         arg->number = nearest_index(param->words, text);
         return arg->number != SCN_NONE;
     case GUEST_TIMES:
-        return scn_read_time(low, false, &arg->number) &&
-               scn_read_time(high, false, &arg->number_high) && arg->number <= arg->number_high;
+        return quantity_read_time(low, false, &arg->number) &&
+               quantity_read_time(high, false, &arg->number_high) &&
+               arg->number <= arg->number_high;
     case GUEST_NUMBERS:
         return scn_read_number(low, &arg->number) && scn_read_number(high, &arg->number_high) &&
                arg->number <= arg->number_high;

@@ -1,6 +1,7 @@
 #include "sim/zk/zk_multi.h"
 
 #include "base/text.h"
+#include "protocol/lines/zk_acl_text.h"
 #include "protocol/wire/wire_client.h"
 
 bool zk_is_path(struct span path)
@@ -43,22 +44,13 @@ static bool part_next(struct span *rest, char mark, struct span *part)
 
 /* ---- ACLs ---- */
 
-static const struct {
-    char letter;
-    int32_t perm;
-} perm_letters[] = {
-    {'c', PERM_CREATE}, {'d', PERM_DELETE}, {'r', PERM_READ}, {'w', PERM_WRITE}, {'a', PERM_ADMIN}};
-#define PERM_LETTERS (sizeof(perm_letters) / sizeof(perm_letters[0]))
-
 static bool perms_parse(struct span text, int32_t *perms)
 {
     *perms = 0;
     for (size_t i = 0; i < text.len; i++) {
         int32_t before = *perms;
 
-        for (size_t l = 0; l < PERM_LETTERS; l++) {
-            *perms |= text.at[i] == (uint8_t)perm_letters[l].letter ? perm_letters[l].perm : 0;
-        }
+        *perms |= zk_perm_of_letter(text.at[i]);
         if (*perms == before) {
             return false;
         }
@@ -103,28 +95,6 @@ bool zk_acl_parse(struct span text, struct bytes *raw, struct acl_list *list)
     }
     list->raw = bytes_span(raw);
     return !raw->failed;
-}
-
-void zk_acl_text(struct bytes *out, struct acl_list list)
-{
-    struct acl acl;
-    bool first = true;
-
-    while (acl_next(&list, &acl)) {
-        if (!first) {
-            bytes_u8(out, ',');
-        }
-        first = false;
-        bytes_raw(out, acl.scheme.at, acl.scheme.len);
-        bytes_u8(out, ':');
-        bytes_raw(out, acl.id.at, acl.id.len);
-        bytes_u8(out, ':');
-        for (size_t l = 0; l < PERM_LETTERS; l++) {
-            if ((acl.perms & perm_letters[l].perm) != 0) {
-                bytes_u8(out, (uint8_t)perm_letters[l].letter);
-            }
-        }
-    }
 }
 
 /* ---- multi ---- */

@@ -15,7 +15,6 @@ bool zk_word_next(struct span *rest, struct span *word);
 /* ---- ACLs as zkCli writes them: SCHEME:ID:PERMS,... with PERMS of the letters cdrwa ---- */
 /* Append the items to `raw`; false: not an ACL. */
 bool zk_acl_parse(struct span text, struct bytes *raw, struct acl_list *list);
-void zk_acl_text(struct bytes *out, struct acl_list list);
 
 /* ---- multi: OP; OP; ... ----
  * Ops are `create PATH [DATA] [-e] [-s] [-c] [-2] [ttl=MS] [acl=ACL]`, `set PATH DATA [version=N]`,

@@ -46,6 +46,9 @@ rm protocol/attic/attic.c
 sed 's#^protocol/wire  *#&protocol/server #' "$1/tools/lint_layers" >tools/lint_layers
 expect 'tools/lint_layers: protocol/wire may include protocol/server, which is not in an earlier row'
 
+sed 's#^cli/store  *#&sim/scenario #' "$1/tools/lint_layers" >tools/lint_layers
+expect 'tools/lint_layers: cli/store is part of terrarium-server, and may not include sim/scenario'
+
 cp "$1/tools/lint_layers" tools/
 for number in $(seq 46); do
     plant "protocol/zab/zab_$number.c" ''

@@ -4,7 +4,7 @@
 #include "cli/link/blocking_client.h"
 #include "command/command.h"
 #include "command/files.h"
-#include "sim/zk/report/zk_lines.h"
+#include "protocol/lines/zk_lines.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,3 +1,4 @@
+#include "base/quantity.h"
 #include "base/text.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/random_in.h"
@@ -70,7 +71,7 @@ static bool put_between(struct draws *draws, struct span text, struct bytes *out
         draws_put_u64(out, draw_from(draws, numbers[0], numbers[1]));
         return true;
     }
-    if (scn_read_time(low, false, &times[0]) && scn_read_time(high, false, &times[1])) {
+    if (quantity_read_time(low, false, &times[0]) && quantity_read_time(high, false, &times[1])) {
         uint64_t unit = times[0] % 1000 == 0 ? 1000 : 1; /* whole milliseconds read better */
 
         draws_put(out, scenario_time_text((int64_t)(draw_from(draws, (uint64_t)times[0] / unit,

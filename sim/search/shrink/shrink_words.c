@@ -1,6 +1,7 @@
 #include "sim/scenario/scenario_in.h"
 #include "sim/search/shrink/shrink_in.h"
 
+#include "base/quantity.h"
 #include "base/text.h"
 
 /* shrinks the words of lines: removes options, makes numbers rounder and smaller, and shortens
@@ -264,7 +265,7 @@ static bool quantity_at(struct span word, size_t from, struct quantity *quantity
     }
     quantity->is_time = true;
     quantity->is_delay = word.at[0] == '+';
-    return scn_read_time(span_make(word.at + from, end - from), false, &quantity->value);
+    return quantity_read_time(span_make(word.at + from, end - from), false, &quantity->value);
 }
 
 /* Where the value of a word begins: after = or the sign of a number; word.len if it is not a

@@ -90,11 +90,6 @@ const struct acl_list *zk_access_list(const struct zk_access *access, uint64_t a
     return map_find(&access->lists, acl);
 }
 
-bool zk_is_create(int32_t op)
-{
-    return op == OP_CREATE || op == OP_CREATE2 || op == OP_CREATE_CONTAINER || op == OP_CREATE_TTL;
-}
-
 /* Source: "ACL Permissions" in the ZooKeeper Programmer's Guide. */
 struct zk_need zk_access_need(struct zk_model *model, struct zk_part part, bool open_exists)
 {

@@ -53,7 +53,6 @@ struct zk_need zk_access_need(struct zk_model *model, struct zk_part part, bool 
 /* The same as zk_access_grant for the ACL at `zxid`. A znode that is missing is undecided. */
 enum zk_grant zk_access_grant_at(const struct zk_access *access, const struct zk_model *model,
                                  struct zk_need need, int64_t zxid, uint32_t users);
-bool zk_is_create(int32_t op);
 /* Is `path` equal to `top`, or below it? */
 bool zk_is_below(struct span path, struct span top);
 

@@ -1,5 +1,5 @@
 /* zk_record.c - records the client history of a run: docs/reference/formats/history.md. */
-#include "sim/zk/report/zk_lines.h"
+#include "protocol/lines/zk_lines.h"
 #include "sim/zk/report/zk_report.h"
 
 static void begin(const struct zk_run *zk, struct bytes *line)

@@ -1,8 +1,8 @@
 /* zk_results.c - responses as text, for the condition `returned`. */
 #include "base/hash.h"
 #include "base/strings.h"
+#include "protocol/lines/zk_acl_text.h"
 #include "sim/zk/report/zk_report.h"
-#include "sim/zk/zk_multi.h"
 
 #define SHARED_BYTES_MIN 1024u
 

@@ -1,9 +1,8 @@
-#include "sim/zk/report/zk_lines.h"
+#include "protocol/lines/zk_lines.h"
 
 #include "base/codec/sums.h"
 #include "base/json.h"
-#include "sim/zk/oracle/zk_access.h"
-#include "sim/zk/zk_multi.h"
+#include "protocol/lines/zk_acl_text.h"
 
 /* ---- values ---- */
 

@@ -1,8 +1,8 @@
 /* zk_lines.h - writes a client history, line by line: docs/reference/formats/history.md.
  *
  * Each function appends one line with its newline. Spans need only be valid during the call. */
-#ifndef SIM_ZK_REPORT_ZK_LINES_H
-#define SIM_ZK_REPORT_ZK_LINES_H
+#ifndef PROTOCOL_LINES_ZK_LINES_H
+#define PROTOCOL_LINES_ZK_LINES_H
 
 #include "protocol/client/client_ask.h"
 #include "protocol/trace.h"
