@@ -14,7 +14,12 @@ if(TERRARIUM_TESTS)
   pkg_check_modules(CHECK REQUIRED IMPORTED_TARGET check)
 endif()
 # Other versions have other interfaces, and the scenarios expect the bugs of this one.
-pkg_check_modules(RAFT IMPORTED_TARGET raft>=0.15 raft<0.16)
+pkg_check_modules(RAFT raft>=0.15 raft<0.16)
+# Only an example uses libraft. It is linked statically, so that the program also runs on systems without this version.
+find_library(TERRARIUM_RAFT_ARCHIVE libraft.a HINTS ${RAFT_LIBRARY_DIRS})
+if(NOT TERRARIUM_RAFT_ARCHIVE)
+  set(RAFT_FOUND "" CACHE INTERNAL "")
+endif()
 pkg_check_modules(JEMALLOC IMPORTED_TARGET jemalloc)
 add_library(terrarium_libs_base INTERFACE)
 target_link_libraries(terrarium_libs_base INTERFACE PkgConfig::XXHASH PkgConfig::DEFLATE PkgConfig::ZLIB PkgConfig::CRYPTO)

@@ -81,6 +81,7 @@ program_test(cli.released fast 4 memory COMMAND ${python} tests/cli/released.py 
 program_test(cli.faults simulation 15 - COMMAND ${python} tests/cli/faults.py <build>)
 program_test(cli.sasl fast 2 memory COMMAND ${python} tests/cli/sasl.py ${program} ${source})
 program_test(cli.without_kerberos fast 1 memory COMMAND tests/cli/without_kerberos.sh <build>/tests/terrarium_without_kerberos)
+program_test(cli.without_libraft fast 1 - COMMAND tests/cli/without_libraft.sh ${program})
 program_test(cli.scripts servers 15 memory SERVERS COMMAND tests/cli/scripts.sh ${program} ${source})
 program_test(cli.start servers 15 memory SERVERS COMMAND ${python} tests/cli/start.py ${program} ${source})
 program_test(cli.ask servers 15 memory SERVERS COMMAND ${python} tests/cli/ask.py ${program})
