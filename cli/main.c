@@ -11,21 +11,25 @@
 
 #include <string.h>
 
-/* main.c - the entry point and command table of `terrarium`. */
+/* main.c - the entry point and command table of the complete program, `terrarium`. */
 
-static const struct cli_command *const commands[] = {&cli_server,        &cli_shell,
-                                                     &cli_word,          &cli_hand_over,
-                                                     &cli_digest,        &cli_log,
-                                                     &cli_log_copy,      &cli_snapshot,
-                                                     &cli_recover,       &cli_sim_run,
-                                                     &cli_sim_list,      &cli_sim_explain,
-                                                     &cli_sim_format,    &cli_sim_twice,
-                                                     &cli_sim_fuzz,      &cli_sim_explore,
-                                                     &cli_sim_shrink,    &cli_sim_mutants,
-                                                     &cli_sim_new,       &cli_sim_images,
-                                                     &cli_sim_maelstrom, &cli_sim_check,
-                                                     &cli_test_server,   &cli_bench,
-                                                     &cli_version,       NULL};
+static const struct cli_command *const commands[] = {CLI_SERVER_COMMANDS,
+                                                     &cli_sim_run,
+                                                     &cli_sim_list,
+                                                     &cli_sim_explain,
+                                                     &cli_sim_format,
+                                                     &cli_sim_twice,
+                                                     &cli_sim_fuzz,
+                                                     &cli_sim_explore,
+                                                     &cli_sim_shrink,
+                                                     &cli_sim_mutants,
+                                                     &cli_sim_new,
+                                                     &cli_sim_images,
+                                                     &cli_sim_maelstrom,
+                                                     &cli_sim_check,
+                                                     &cli_test_server,
+                                                     CLI_OTHER_COMMANDS,
+                                                     NULL};
 
 /* One command can write many pages, and warns once. */
 static void warn_of_missing_module(void)
@@ -66,8 +70,6 @@ static bool pack(struct span plain, struct bytes *out)
 
 int main(int argc, char **argv)
 {
-    static char version[] = "version";
-
     cli_program = (struct cli_program){.name = "terrarium",
                                        .sim = "terrarium sim ",
                                        .commit = cli_commit(),
@@ -79,9 +81,6 @@ int main(int argc, char **argv)
                                  .module_for = module_for};
     unmodified_init();
     guests_set(cli_built_guests);
-    if (argc > 1 && (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0 ||
-                     strcmp(argv[1], "-V") == 0)) {
-        argv[1] = version;
-    }
+    cli_accept_version_flag(argc, argv);
     return cli_main(argc, argv);
 }

@@ -18,6 +18,16 @@ const char *cli_commit(void)
     return BUILT_COMMIT;
 }
 
+void cli_accept_version_flag(int argc, char **argv)
+{
+    static char version[] = "version";
+
+    if (argc > 1 && (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0 ||
+                     strcmp(argv[1], "-V") == 0)) {
+        argv[1] = version;
+    }
+}
+
 /* Print the version that the allocator reports itself, if the program is linked with one. */
 static void print_allocator(void)
 {

@@ -41,9 +41,10 @@ struct cli_program {
     const char *sim;                           /* prefix of simulator commands: "terrarium sim " */
     const char *commit;                        /* the commit that the program was built from */
     const struct cli_command *const *commands; /* NULL-terminated */
-    /* May a file that begins with these 64 MiB or more have further bytes? */
+    /* May a file that begins with these 64 MiB or more have further bytes? NULL: no. */
     bool (*may_be_longer)(struct span start);
-    bool own; /* a third-party program, which has only the simulator's commands */
+    bool own;             /* a third-party program, which has only the simulator's commands */
+    bool lacks_simulator; /* `terrarium-server`, if the complete program is not installed */
 };
 extern struct cli_program cli_program;
 /* Run the command that the arguments name, and return its exit code. */

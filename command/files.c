@@ -15,7 +15,8 @@
 
 static bool is_too_large(const struct cli_text *text)
 {
-    return text->len > (64u << 20) && !cli_program.may_be_longer(span_make(text->at, text->len));
+    return text->len > (64u << 20) && (cli_program.may_be_longer == NULL ||
+                                       !cli_program.may_be_longer(span_make(text->at, text->len)));
 }
 
 bool cli_read(const char *path, struct cli_text *text)

@@ -15,6 +15,7 @@ struct cli_program cli_program;
 #define COMMANDS_MAX     32u
 #define USAGE_NAME_WIDTH 14
 #define USAGE_LINE_WIDTH 78
+#define GET_SIMULATOR    "install the package terrarium"
 
 FILE *cli_message(void)
 {
@@ -95,8 +96,11 @@ static void usage(FILE *out)
                  "`terrarium help COMMAND` prints a command's options and names its page in\n"
                  "docs/ (installed in share/doc/terrarium/docs/).\n"
                  "examples: terrarium server 2181 DATADIR\n"
-                 "          terrarium cli ls /\n"
-                 "          terrarium sim run failover/after_quorum_logged\n");
+                 "          terrarium cli ls /\n");
+    fputs(cli_program.lacks_simulator
+              ? "\nFor the simulator (`sim` and `test-server`), " GET_SIMULATOR ".\n"
+              : "          terrarium sim run failover/after_quorum_logged\n",
+          out);
 }
 
 static void sim_usage(FILE *out)
@@ -240,6 +244,12 @@ static int run(int count, char **words, bool help)
     bool sim = sim_given || cli_program.own;
     const struct cli_command *command;
 
+    if (cli_program.lacks_simulator && count > 0 &&
+        (sim_given || strcmp(words[0], "test-server") == 0)) {
+        cli_error(words[0],
+                  "this command needs the simulator, which is not installed; " GET_SIMULATOR);
+        return CLI_USAGE;
+    }
     count -= sim_given ? 1 : 0;
     words += sim_given ? 1 : 0;
     if (count == 0 || is_help(words[0])) {

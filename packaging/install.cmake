@@ -1,5 +1,10 @@
 # The files that `cmake --install` copies. The target `installed` builds them, without tests and benchmarks.
-install(TARGETS terrarium RUNTIME DESTINATION bin)
+install(PROGRAMS $<TARGET_FILE:terrarium_server> DESTINATION bin RENAME terrarium)
+# install(TARGETS) cannot rename, and install(PROGRAMS) does not strip.
+install(CODE "if(CMAKE_INSTALL_DO_STRIP)
+  execute_process(COMMAND \"${CMAKE_STRIP}\" \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/bin/terrarium\" COMMAND_ERROR_IS_FATAL ANY)
+endif()")
+install(TARGETS terrarium RUNTIME DESTINATION libexec/terrarium)
 install(DIRECTORY bin/ DESTINATION bin USE_SOURCE_PERMISSIONS)
 install(FILES conf/zoo_sample.cfg DESTINATION share/terrarium)
 install(DIRECTORY scenarios DESTINATION share/terrarium FILES_MATCHING PATTERN "*.scn")

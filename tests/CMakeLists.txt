@@ -59,7 +59,7 @@ terrarium_unit_tests(zk help_protocol help_sim simzk)
 terrarium_unit_tests(examples help_sim ${TERRARIUM_GUESTS})
 terrarium_unit_tests(live live protocol kerberos PkgConfig::SSL)
 terrarium_unit_tests(client help_live client)
-target_sources(test_client PRIVATE "$<FILTER:$<TARGET_OBJECTS:commands>,INCLUDE,/bench_histogram\\.c\\.o$>")
+target_sources(test_client PRIVATE "$<FILTER:$<TARGET_OBJECTS:operator_commands>,INCLUDE,/bench_histogram\\.c\\.o$>")
 add_dependencies(test_client terrarium terrarium_archive)
 if(TERRARIUM_ASAN OR TERRARIUM_UBSAN OR TERRARIUM_COVERAGE OR TERRARIUM_FUZZ) # the archive then needs their run time
   set_property(SOURCE client/test_installed.c APPEND PROPERTY COMPILE_DEFINITIONS TERRARIUM_INSTRUMENTED=1)

@@ -1,6 +1,7 @@
 #include "cli/sim/sim_compose.h"
 
 #include "cli/cli.h"
+#include "command/places.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -23,23 +24,17 @@ struct words {
 bool compose_find_shared(const char *installed, const char *source, const char *name,
                          char path[PATH_MAX])
 {
-    const char *const places[] = {installed, source};
-    char program[PATH_MAX];
-    ssize_t len = readlink("/proc/self/exe", program, sizeof(program) - 1);
+    char in_prefix[PATH_MAX];
+    char in_source[PATH_MAX];
 
-    program[len < 0 ? 0 : len] = 0;
-    if (strrchr(program, '/') != NULL) {
-        *strrchr(program, '/') = 0;
-    }
-    for (uint32_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-        if (snprintf(path, PATH_MAX, "%s/%s/%s", program, places[i], name) < PATH_MAX &&
-            access(path, R_OK) == 0) {
-            return true;
-        }
+    if (snprintf(in_prefix, PATH_MAX, "%s/%s", installed, name) < PATH_MAX &&
+        snprintf(in_source, PATH_MAX, "%s/%s", source, name) < PATH_MAX &&
+        cli_find_own(in_prefix, in_source, path)) {
+        return true;
     }
     fprintf(cli_message(),
-            "cannot find %s in %s or %s, relative to this program; reinstall "
-            "Terrarium\n",
+            "cannot find %s in %s of this installation, or in %s relative to this program; "
+            "reinstall Terrarium\n",
             name, installed, source);
     return false;
 }
@@ -68,7 +63,7 @@ int compose_execute(const struct cli_command *command, int argc, char **argv,
     char script[PATH_MAX];
     const char *value;
 
-    if (!compose_find_shared("../share/terrarium/compose", "../cli/compose", "main.py", script)) {
+    if (!compose_find_shared("share/terrarium/compose", "../cli/compose", "main.py", script)) {
         return CLI_USAGE;
     }
     words_add(&words, "", "python3", NULL);

@@ -14,8 +14,8 @@
             "read the image NAME from a source such as docker-archive:FILE (repeatable)" \
     }
 
-/* Find the file or folder `name` in one of two folders, which are relative to that of this program:
- * `installed`, or else `source`. Prints an error on failure. */
+/* Find the file or folder `name` in one of two folders, as cli_find_own does. Prints an error on
+ * failure. */
 bool compose_find_shared(const char *installed, const char *source, const char *name,
                          char path[PATH_MAX]);
 

@@ -231,7 +231,7 @@ static int sim_list_main(const struct cli_command *command, int argc, char **arg
         result = option == CLI_HELP ? CLI_OK : CLI_USAGE;
     } else if (!shipped_open(&list.shipped)) {
         cli_error(command->name, "cannot find the bundled scenarios; expected them in "
-                                 "../share/terrarium/scenarios, relative to this program");
+                                 "share/terrarium/scenarios of this installation");
         result = CLI_USAGE;
     } else {
         result = print(&list);

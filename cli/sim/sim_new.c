@@ -119,10 +119,10 @@ static bool join(char path[PATH_MAX], const char *a, const char *b)
     return true;
 }
 
-/* A template is installed next to bin/, or is in the source tree. */
+/* A template is installed, or is in the source tree. */
 static bool find_template(const char *name, char path[PATH_MAX])
 {
-    return compose_find_shared("../share/terrarium/new", "../examples/lease", name, path);
+    return compose_find_shared("share/terrarium/new", "../examples/lease", name, path);
 }
 
 static bool text_has_at(struct span text, size_t at, const char *wanted)

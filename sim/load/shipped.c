@@ -3,6 +3,7 @@
 #include "base/nearest.h"
 #include "base/strings.h"
 #include "command/command.h"
+#include "command/places.h"
 #include "sim/load/folders.h"
 
 #include <errno.h>
@@ -41,23 +42,14 @@ static void shorten(char path[PATH_MAX])
 
 static bool find_root(char root[PATH_MAX])
 {
-    static const char *const places[] = {"../share/terrarium/scenarios", "../scenarios"};
-    char program[PATH_MAX];
     char place[PATH_MAX];
-    ssize_t len = readlink("/proc/self/exe", program, sizeof(program) - 1);
 
-    if (len <= 0) {
+    if (!cli_find_own("share/terrarium/scenarios", "../scenarios", place) ||
+        realpath(place, root) == NULL) {
         return false;
     }
-    program[len] = 0;
-    *strrchr(program, '/') = 0;
-    for (uint32_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
-        if (join(place, program, places[i]) && realpath(place, root) != NULL) {
-            shorten(root);
-            return true;
-        }
-    }
-    return false;
+    shorten(root);
+    return true;
 }
 
 /* ---- names ---- */

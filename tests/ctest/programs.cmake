@@ -18,6 +18,7 @@ function(program_test name group seconds sanitized_group)
   endif()
 endfunction()
 set(program <build>/terrarium)
+set(server <build>/terrarium-server)
 set(source ${CMAKE_SOURCE_DIR})
 
 # --- unit tests ---
@@ -82,12 +83,13 @@ program_test(cli.faults simulation 15 - COMMAND ${python} tests/cli/faults.py <b
 program_test(cli.sasl fast 2 memory COMMAND ${python} tests/cli/sasl.py ${program} ${source})
 program_test(cli.without_kerberos fast 1 memory COMMAND tests/cli/without_kerberos.sh <build>/tests/terrarium_without_kerberos)
 program_test(cli.without_libraft fast 1 - COMMAND tests/cli/without_libraft.sh ${program})
-program_test(cli.scripts servers 15 memory SERVERS COMMAND tests/cli/scripts.sh ${program} ${source})
-program_test(cli.start servers 15 memory SERVERS COMMAND ${python} tests/cli/start.py ${program} ${source})
-program_test(cli.ask servers 15 memory SERVERS COMMAND ${python} tests/cli/ask.py ${program})
-program_test(cli.check servers 5 memory SERVERS COMMAND tests/cli/check.sh ${program})
-program_test(cli.migration servers 5 memory SERVERS COMMAND ${python} tests/cli/migration.py ${program})
-program_test(cli.java_monitoring servers 5 memory SERVERS COMMAND ${python} tests/cli/java_monitoring.py ${program})
+program_test(cli.small_program fast 3 - COMMAND tests/cli/small_program.sh <build> ${source})
+program_test(cli.scripts servers 15 memory SERVERS COMMAND tests/cli/scripts.sh ${server} ${source})
+program_test(cli.start servers 15 memory SERVERS COMMAND ${python} tests/cli/start.py ${server} ${source})
+program_test(cli.ask servers 15 memory SERVERS COMMAND ${python} tests/cli/ask.py ${server})
+program_test(cli.check servers 5 memory SERVERS COMMAND tests/cli/check.sh ${server})
+program_test(cli.migration servers 5 memory SERVERS COMMAND ${python} tests/cli/migration.py ${server})
+program_test(cli.java_monitoring servers 5 memory SERVERS COMMAND ${python} tests/cli/java_monitoring.py ${server})
 program_test(cli.fleet servers 5 memory SERVERS COMMAND tests/cli/fleet.sh ${program} ${source})
 
 # --- scenarios ---

@@ -9,7 +9,7 @@ function(server_test name group seconds script)
   endif()
   terrarium_test(${name} ${group} ${seconds} SERVERS NEEDS ${needs} COMMAND env ${variables} ${interpreter} tests/live/${script} ${ARGN})
 endfunction()
-set(program build/terrarium)
+set(program build/terrarium-server) # it passes the simulator's commands to build/terrarium
 set(needs "")
 set(variables "")
 

@@ -5,7 +5,7 @@ There are three Terrarium servers and two workers of each kind (kazoo, Apache's 
 a kill (SIGKILL) the leader's clients move to a server with no worker of their kind. The leader restarts a second later. Exit code 0: no
 request failed, no session event occurred, and every result was correct. `apache` only measures Apache's servers.
 With --hand-over leaders are asked to hand over instead, and their own clients stay. TERRARIUM names the program (default:
-build/terrarium).
+build/terrarium-server).
 
 A worker reads lines `HOST:PORT HOME`: it leaves its session, opens the next one there, and works below the new node HOME until its
 input ends. One thread writes without a pause of more than 2 ms: four sets in a row, each expecting the version that the one before
@@ -43,7 +43,7 @@ try:
 except ImportError:
     cannot_run('the Python module kazoo', 'python3-kazoo')
 
-PROGRAM = os.path.realpath(os.environ.get('TERRARIUM', ROOT + '/build/terrarium'))
+PROGRAM = os.path.realpath(os.environ.get('TERRARIUM', ROOT + '/build/terrarium-server'))
 SOURCE = ROOT + '/tests/live/clients/failover_client'
 KINDS = ('kazoo', 'Java', 'C')
 SERVERS = 3

@@ -18,7 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define PROGRAM BINARY_DIR "/terrarium"
+#define PROGRAM BINARY_DIR "/terrarium-server"
 
 uint64_t rig_now_us(void)
 {

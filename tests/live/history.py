@@ -6,7 +6,7 @@ KINDS, such as ooo, selects three servers: Terrarium (o), Apache (a), or the ear
 names (r). Clients contend for a few znodes (bench --history). Each server is killed and restarted in turn, and then
 all at once. `sim check` must find no violation, either in the history alone or together with each server's log.
 With `snap`, the leader must synchronise every learner with SNAP.
-TERRARIUM names the program (default: build/terrarium). Exit code 77 means that a dependency is missing.
+TERRARIUM names the program (default: build/terrarium-server). Exit code 77 means that a dependency is missing.
 """
 import bisect
 import functools
@@ -23,7 +23,7 @@ import time
 from support.checks import ROOT, cannot_run, wait_until
 from support.launcher import QUICK, Ensemble, apache_command, class_path, try_word
 
-PROGRAM = os.path.realpath(os.environ.get("TERRARIUM", ROOT + "/build/terrarium"))
+PROGRAM = os.path.realpath(os.environ.get("TERRARIUM", ROOT + "/build/terrarium-server"))
 KINDS = sys.argv[1] if len(sys.argv) > 1 else "ooo"
 SECONDS = int(sys.argv[2]) if len(sys.argv) > 2 else 15
 FORCE_SNAP = sys.argv[3:] == ["snap"]

@@ -10,4 +10,4 @@ for kinds in oro ror; do
     echo "$1, $kinds:"
     /usr/bin/python3 tests/live/history.py "$kinds"
 done
-/usr/bin/python3 tests/live/sasl_quorum.py build/terrarium switch-on
+/usr/bin/python3 tests/live/sasl_quorum.py build/terrarium-server switch-on

@@ -89,15 +89,13 @@ START_TEST(test_executable_is_small)
     char path[128];
     char command[384];
     struct stat status;
-    struct stat module = {0}; /* only a lean build lacks it */
 
-    (void)stat(BINARY_DIR "/browser/terrarium.wasm.gz", &module);
     rig_make(&rig, 1, "");
     snprintf(path, sizeof path, "%s/stripped", rig.directory);
-    snprintf(command, sizeof command, "strip -o %s " BINARY_DIR "/terrarium", path);
+    snprintf(command, sizeof command, "strip -o %s " BINARY_DIR "/terrarium-server", path);
     ck_assert_int_eq(system(command), 0);
     ck_assert_int_eq(stat(path, &status), 0);
-    ck_assert_int_lt(status.st_size - module.st_size, 5000000 * (int64_t)rig_slowness());
+    ck_assert_int_lt(status.st_size, 5000000 * (int64_t)rig_slowness());
 }
 END_TEST
 #endif

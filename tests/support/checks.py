@@ -92,7 +92,7 @@ def finish() -> NoReturn:
 
 def run(main: Callable[[str, str], object]) -> NoReturn:
     """Runs main(program, directory) with a new directory. After an exception, it prints the end of each log there."""
-    program = sys.argv[1] if len(sys.argv) > 1 else os.environ.get('TERRARIUM', ROOT + '/build/terrarium')
+    program = sys.argv[1] if len(sys.argv) > 1 else os.environ.get('TERRARIUM', ROOT + '/build/terrarium-server')
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as directory:
         try:
             main(os.path.abspath(program), directory)

@@ -81,7 +81,7 @@ missing() {
 
 # need_program [PATH]: sets `program`. The current directory must be the root of the repository.
 need_program() {
-    program=$(realpath "${1:-${TERRARIUM:-build/terrarium}}")
+    program=$(realpath "${1:-${TERRARIUM:-build/terrarium-server}}")
     [ -x "$program" ] || { echo "$test_name: $program: build it first"; exit 2; }
 }
 

@@ -5,6 +5,7 @@
 #include "base/nearest.h"
 #include "cli/link/apache_java.h"
 #include "command/command.h"
+#include "command/places.h"
 #include "sim/pipe/pipe.h"
 #include "sim/programs/actions.h"
 
@@ -142,7 +143,7 @@ static bool use_binary(struct command_room *room, const char *path)
     if (path != NULL) {
         return find_executable(room, path);
     }
-    return realpath("/proc/self/exe", room->path) != NULL ||
+    return cli_find_server(room->path) ||
            refuse(room, "this program cannot find its own file; use binary:PATH");
 }
 

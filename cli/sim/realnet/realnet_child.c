@@ -84,6 +84,7 @@ static _Noreturn void child_run(const struct machine *machine, const char *direc
         _exit(child_live(ops, config));
     }
     snprintf(witness, sizeof witness, "%d", CHILD_STEPS);
+    /* Not terrarium-server: the replica in this process needs the very same code. */
     execl("/proc/self/exe", "terrarium", "server", "--witness", witness,
           files_path(path, directory, "zoo.cfg"), (char *)NULL);
     _exit(127);
