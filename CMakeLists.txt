@@ -122,25 +122,9 @@ add_subdirectory(examples)
 include(browser)
 include(page)
 target_sources(sim PRIVATE ${view_files_source})
-add_library(view_module STATIC ${view_gzipped_source} ${view_module_source})
+add_library(view_module STATIC ${view_module_source})
 target_include_directories(view_module PRIVATE ${CMAKE_SOURCE_DIR})
 add_subdirectory(cli)
-# These folders parse options, write reports or the text of a world, or wait for worlds and traced programs. Little time is
-# spent in them, so they are optimised for size.
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  foreach(folder cli/bench cli/server cli/shell cli/sim cli/sim/* sim/campaign sim/cmd sim/load sim/report sim/report/plot
-          cli/testserver sim/inspect sim/programs/kernel sim/programs/kernel/proc sim/programs/tracer sim/runner/review
-          sim/cluster sim/templates sim/programs sim/programs/layer sim/report/view sim/zk/programs sim/zk/report
-          cli cli/store command sim/search sim/search/random sim/zk/fuzz
-          sim/search/explore sim/search/likely sim/search/nearby sim/search/shrink)
-    file(GLOB sources ${folder}/*.c)
-    list(FILTER sources EXCLUDE REGEX "/server(_audit|_debug|_log)?\\.c$") # these may run for each request
-    list(FILTER sources EXCLUDE REGEX "/kernel/(crashes|mappings|output)\\.c$") # and these for each byte
-    set_property(SOURCE ${sources} DIRECTORY . cli APPEND PROPERTY COMPILE_OPTIONS -Os)
-  endforeach()
-  set_property(SOURCE sim/scenario/scenario_explain.c sim/scenario/scenario_warn.c sim/support/demangle.c
-               DIRECTORY . cli APPEND PROPERTY COMPILE_OPTIONS -Os)
-endif()
 include(guided)
 add_subdirectory(client)
 include(simulator)

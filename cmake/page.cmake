@@ -1,22 +1,16 @@
 # Embeds the timeline page (sim/report/view/page/) in a C file, view_files_source, for the programs that write the page.
-# `terrarium` has two others instead: view_gzipped_source with the compressed page, and view_module_source with the WebAssembly
-# simulator that it includes in its pages.
+# `terrarium` also has view_module_source, with the WebAssembly simulator that it includes in its pages.
 #
 # In page.html, a line with only @style@ is replaced by style.css, and a line with only @scripts@ by all *.js files in name
 # order. The recorded run is later inserted at @run@ and the simulator at @simulator@, so the page is stored in three parts.
 if(NOT CMAKE_SCRIPT_MODE_FILE)
   set(view_files_source ${PROJECT_BINARY_DIR}/view/view_files.c)
-  set(view_gzipped_source ${PROJECT_BINARY_DIR}/view/view_gzipped.c)
   set(view_module_source ${PROJECT_BINARY_DIR}/view/view_module.c)
   file(GLOB page_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/sim/report/view/page/*.html ${PROJECT_SOURCE_DIR}/sim/report/view/page/*.css
        ${PROJECT_SOURCE_DIR}/sim/report/view/page/*.js)
   set(TERRARIUM_PAGE_SIMULATOR "" CACHE FILEPATH "the simulator for the page: a gzipped module")
   add_custom_command(OUTPUT ${view_files_source}
     COMMAND ${CMAKE_COMMAND} -DFOLDER=${PROJECT_SOURCE_DIR}/sim/report/view/page -DOUT=${view_files_source} -P ${CMAKE_CURRENT_LIST_FILE}
-    DEPENDS ${page_files} ${CMAKE_CURRENT_LIST_FILE} VERBATIM)
-  add_custom_command(OUTPUT ${view_gzipped_source}
-    COMMAND ${CMAKE_COMMAND} -DFOLDER=${PROJECT_SOURCE_DIR}/sim/report/view/page -DOUT=${view_gzipped_source} -DGZIP=ON
-            -P ${CMAKE_CURRENT_LIST_FILE}
     DEPENDS ${page_files} ${CMAKE_CURRENT_LIST_FILE} VERBATIM)
   add_custom_command(OUTPUT ${view_module_source}
     COMMAND ${CMAKE_COMMAND} -DMODULE=${TERRARIUM_PAGE_SIMULATOR} -DOUT=${view_module_source} -P ${CMAKE_CURRENT_LIST_FILE}
@@ -78,18 +72,10 @@ foreach(part before between after)
     string(SUBSTRING "${rest}" ${place} -1 rest)
   endif()
   file(WRITE ${OUT}.part "${here}")
-  if(GZIP)
-    execute_process(COMMAND gzip -9 -n -c ${OUT}.part OUTPUT_FILE ${OUT}.gz COMMAND_ERROR_IS_FATAL ANY)
-    file(RENAME ${OUT}.gz ${OUT}.part)
-  endif()
   string(APPEND text "static ")
   add_bytes(${part} ${OUT}.part)
   string(APPEND parts "{${part}, sizeof(${part})}, ")
 endforeach()
-if(GZIP)
-  string(APPEND text "const struct span view_files_gzipped[] = {${parts}};\n")
-else()
-  string(APPEND text "static const struct span parts[] = {${parts}};\n"
-         "void view_files_put(enum view_part part, struct bytes *out)\n{\n    bytes_raw(out, parts[part].at, parts[part].len);\n}\n")
-endif()
+string(APPEND text "static const struct span parts[] = {${parts}};\n"
+       "void view_files_put(enum view_part part, struct bytes *out)\n{\n    bytes_raw(out, parts[part].at, parts[part].len);\n}\n")
 file(WRITE ${OUT} "${text}")

@@ -12,12 +12,10 @@ enum view_part {
     VIEW_PARTS
 };
 
-/* Append a part of the page. The simulator library has no zlib, and stores plain text. `terrarium`
- * has its own definition, so the linker leaves that text out. */
+/* Append a part of the page. */
 void view_files_put(enum view_part part, struct bytes *out);
 
 /* Only in `terrarium`: */
-extern const struct span view_files_gzipped[VIEW_PARTS];
 extern const uint8_t view_module[];  /* WebAssembly, gzipped */
 extern const size_t view_module_len; /* 0: there is none */
 
