@@ -1,4 +1,5 @@
 # Builds a server image: docker build -f packaging/Dockerfile -t terrarium .
+# With --target simulator, the image also has `terrarium sim` and `terrarium test-server`.
 # Paths and variables match the official ZooKeeper image (packaging/entrypoint.sh), so existing compose files keep working.
 FROM debian:12 AS build
 ENV DEBIAN_FRONTEND=noninteractive
@@ -11,15 +12,15 @@ WORKDIR /source
 COPY . .
 RUN cmake --preset profile -DTERRARIUM_TESTS=OFF && cmake --build --preset profile && \
     cmake --preset shipped -DTERRARIUM_TESTS=OFF && cmake --build build-shipped --target installed && \
-    cd build-shipped && cpack -G DEB -B /package
+    cd build-shipped && cpack -G DEB -B /package && cpack -G DEB --config CPackServer.cmake -B /package
 
-FROM debian:12-slim
+FROM debian:12-slim AS server
 ENV DEBIAN_FRONTEND=noninteractive
-COPY --from=build /package/terrarium_*.deb /tmp/
+COPY --from=build /package/terrarium-server_*.deb /tmp/
 # The user has the same UID as in the official image, so existing volumes can be reused. Health checks in compose files use nc
 # and wget.
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/terrarium_*.deb libgssapi-krb5-2 netcat-openbsd wget && \
-    rm -rf /var/lib/apt/lists/* /tmp/terrarium_*.deb && \
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/terrarium-server_*.deb libgssapi-krb5-2 netcat-openbsd wget && \
+    rm -rf /var/lib/apt/lists/* /tmp/terrarium-server_*.deb && \
     groupadd -r -g 1000 zookeeper && useradd -r -g zookeeper -u 1000 zookeeper && \
     install -d -o zookeeper -g zookeeper /conf /data /datalog /logs
 ENV ZOO_CONF_DIR=/conf ZOO_DATA_DIR=/data ZOO_DATA_LOG_DIR=/datalog ZOO_LOG_DIR=/logs ZOOCFGDIR=/conf \
@@ -37,3 +38,10 @@ HEALTHCHECK --interval=10s --timeout=5s --start-period=60s \
 ENTRYPOINT ["/docker-entrypoint.sh"]
 # zkServer.sh also takes settings from JVMFLAGS.
 CMD ["zkServer.sh", "start-foreground"]
+
+FROM server AS simulator
+COPY --from=build /package/terrarium_*.deb /tmp/
+RUN dpkg -i /tmp/terrarium_*.deb && rm /tmp/terrarium_*.deb
+
+# The last stage is the default.
+FROM server

@@ -1,18 +1,19 @@
 # The files that `cmake --install` copies. The target `installed` builds them, without tests and benchmarks.
-install(PROGRAMS $<TARGET_FILE:terrarium_server> DESTINATION bin RENAME terrarium)
+# The component `server` is the package terrarium-server: all that an operator needs, with the whole manual.
+install(PROGRAMS $<TARGET_FILE:terrarium_server> DESTINATION bin RENAME terrarium COMPONENT server)
 # install(TARGETS) cannot rename, and install(PROGRAMS) does not strip.
 install(CODE "if(CMAKE_INSTALL_DO_STRIP)
   execute_process(COMMAND \"${CMAKE_STRIP}\" \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/bin/terrarium\" COMMAND_ERROR_IS_FATAL ANY)
-endif()")
+endif()" COMPONENT server)
 install(TARGETS terrarium RUNTIME DESTINATION libexec/terrarium)
-install(DIRECTORY bin/ DESTINATION bin USE_SOURCE_PERMISSIONS)
-install(FILES conf/zoo_sample.cfg DESTINATION share/terrarium)
+install(DIRECTORY bin/ DESTINATION bin USE_SOURCE_PERMISSIONS COMPONENT server)
+install(FILES conf/zoo_sample.cfg DESTINATION share/terrarium COMPONENT server)
 install(DIRECTORY scenarios DESTINATION share/terrarium FILES_MATCHING PATTERN "*.scn")
 install(DIRECTORY packaging/editors DESTINATION share/terrarium)
 install(DIRECTORY cli/compose DESTINATION share/terrarium PATTERN __pycache__ EXCLUDE)
-install(FILES LICENSE DESTINATION share/doc/terrarium)
-install(DIRECTORY docs DESTINATION share/doc/terrarium FILES_MATCHING PATTERN "*.svg" PATTERN "*.png" PATTERN "*.gif")
-install(DIRECTORY results DESTINATION share/doc/terrarium PATTERN "*.md" EXCLUDE)
+install(FILES LICENSE DESTINATION share/doc/terrarium COMPONENT server)
+install(DIRECTORY docs DESTINATION share/doc/terrarium COMPONENT server FILES_MATCHING PATTERN "*.svg" PATTERN "*.png" PATTERN "*.gif")
+install(DIRECTORY results DESTINATION share/doc/terrarium COMPONENT server PATTERN "*.md" EXCLUDE)
 install(DIRECTORY examples/client/ DESTINATION share/doc/terrarium/examples)
 include(${CMAKE_CURRENT_LIST_DIR}/sdk.cmake)
 
@@ -36,10 +37,10 @@ add_custom_command(OUTPUT ${pages}/README.md
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${pages} -P ${maker}/relink.cmake
   DEPENDS ${page_sources} ${maker}/page_list.cmake ${maker}/relink.cmake VERBATIM)
 add_custom_target(installed_pages DEPENDS ${pages}/README.md)
-install(DIRECTORY ${pages}/ DESTINATION share/doc/terrarium)
+install(DIRECTORY ${pages}/ DESTINATION share/doc/terrarium COMPONENT server)
 
 add_custom_target(installed ALL DEPENDS terrarium $<$<TARGET_EXISTS:terrarium_guided>:terrarium_guided> terrarium_archive terrarium_simulator installed_pages go_proxy $<$<TARGET_EXISTS:manual>:manual>)
-install(DIRECTORY ${manual}/ DESTINATION share/man/man1 OPTIONAL FILES_MATCHING PATTERN "*.1.gz")
+install(DIRECTORY ${manual}/ DESTINATION share/man/man1 COMPONENT server OPTIONAL FILES_MATCHING PATTERN "*.1.gz")
 
 # The tour is a static site. Building it runs the program, so builds for tests and for other machines leave it out.
 find_program(TERRARIUM_PYTHON python3 HINTS /usr/bin)
@@ -60,7 +61,7 @@ endif()
 
 # Each shell looks for a file by the name of the command.
 foreach(name terrarium zkCli.sh zkServer.sh)
-  install(FILES packaging/completion/terrarium.bash DESTINATION share/bash-completion/completions RENAME ${name})
+  install(FILES packaging/completion/terrarium.bash DESTINATION share/bash-completion/completions RENAME ${name} COMPONENT server)
 endforeach()
 # Debian's zsh has a separate directory for the completions of packages.
 install(CODE "
@@ -68,4 +69,4 @@ install(CODE "
   if(CMAKE_INSTALL_PREFIX STREQUAL \"/usr\" AND EXISTS /etc/debian_version)
     set(place vendor-completions)
   endif()
-  file(INSTALL \"${CMAKE_SOURCE_DIR}/packaging/completion/_terrarium\" DESTINATION \"\${CMAKE_INSTALL_PREFIX}/share/zsh/\${place}\")")
+  file(INSTALL \"${CMAKE_SOURCE_DIR}/packaging/completion/_terrarium\" DESTINATION \"\${CMAKE_INSTALL_PREFIX}/share/zsh/\${place}\")" COMPONENT server)

@@ -21,7 +21,7 @@ spec:
           automountServiceAccountToken: false
           containers:
             - name: fuzz
-              image: terrarium:latest # packaging/Dockerfile
+              image: terrarium:latest # packaging/Dockerfile, with --target simulator
               command: ["sh", "-c"]
               args:
                 - |

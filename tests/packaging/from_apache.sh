@@ -113,6 +113,6 @@ transcript zkServer.sh --config /etc/zookeeper/conf >log
 diff theirs log || complain 'zkServer.sh says other things than that of Apache'
 
 # 5. Without our package, its files are gone, and those of ZooKeeper stay.
-run dpkg -P terrarium >log 2>&1 || complain 'it cannot be removed'
+run dpkg -P terrarium-server >log 2>&1 || complain 'it cannot be removed'
 ls var/lib/zookeeper/version-2/log.* >/dev/null || complain 'the data went with the package'
 echo 'from_apache: from Apache and back, on the same files'

@@ -25,11 +25,13 @@ cp /etc/resolv.conf /etc/hosts "$root/etc/"
 mountpoint -q "$root/proc" || mount -t proc proc "$root/proc"
 rm -rf "$root/packages" "$root/trial"
 mkdir "$root/trial"
-(cd "$build" && cpack -G DEB -B "$root/packages" && cpack -G DEB --config CPackDevelopment.cmake -B "$root/packages") >"$root/trial/cpack.log"
+for config in Server Config Development; do
+    (cd "$build" && cpack -G DEB --config CPack$config.cmake -B "$root/packages")
+done >"$root/trial/cpack.log"
 cp tests/packaging/play_page.py docs/how-to/test-your-protocol.md "$root/trial/"
 git clone -q --bare . "$root/trial/terrarium.git"
 
-run 'apt-get update -qq; apt-get install -y -qq --no-install-recommends /packages/terrarium_*.deb /packages/terrarium-dev_*.deb'
+run 'apt-get update -qq; apt-get install -y -qq --no-install-recommends /packages/*.deb'
 run 'apt-get install -y -qq --no-install-recommends gcc libc6-dev make cmake pkg-config gnuplot-nox python3'
 echo '== the page, as it is printed'
 run 'cd /trial; python3 play_page.py test-your-protocol.md "In Python, Go or Java"'

@@ -1,14 +1,14 @@
 #!/bin/sh
-# Install, upgrade, remove and purge a package in a temporary copy of this system's root.
-# usage: installed.sh PACKAGE (as root; exit code 77: it cannot run here)
+# Install, upgrade, remove and purge the packages in a temporary copy of this system's root.
+# usage: installed.sh FOLDER-OF-PACKAGES (as root; exit code 77: it cannot run here)
 # Everything that the program needs is installed, so the other dependencies of the package are ignored.
 set -eu
-package=$(realpath "$1")
+packages=$(realpath "$1")
 if [ $# = 1 ]; then
     [ "$(id -u)" = 0 ] || { echo 'installed: cannot run here: it needs root'; exit 77; }
     space=$(mktemp -d "${TMPDIR:-/var/tmp}/installed.XXXXXX")
     trap 'rmdir "$space"' EXIT
-    unshare --mount "$0" "$package" "$space"
+    unshare --mount "$0" "$packages" "$space"
     exit
 fi
 space=$2
@@ -17,13 +17,13 @@ mount --make-rprivate /
 mount -t tmpfs tmpfs "$space" || exit 77
 mkdir "$space/upper" "$space/work" "$space/system"
 mount -t overlay overlay -o "lowerdir=/,upperdir=$space/upper,workdir=$space/work" "$space/system" || exit 77
-cp "$package" "$space/system/terrarium.deb"
+cp "$packages/terrarium-server.deb" "$packages/terrarium.deb" "$space/system/"
 cp -r packaging/entrypoint.sh tests/packaging/consumer "$space/system/"
-if command -v lintian; then lintian --allow-root --fail-on error "$package"; fi
+if command -v lintian; then lintian --allow-root --fail-on error "$packages"/terrarium*.deb; fi
 cd "$space/system"
 run() { chroot . "$@"; }
 
-run dpkg --force-depends -i /terrarium.deb
+run dpkg --force-depends -i /terrarium-server.deb /terrarium.deb
 # What comes with it is where Debian looks for it, without a path or a variable.
 man_page=$(run man -w terrarium-server)
 [ "$man_page" = /usr/share/man/man1/terrarium-server.1.gz ]
@@ -45,7 +45,7 @@ printf '# mine\nreconfigEnabled=true\n' >>etc/terrarium/zoo.cfg
 run chown terrarium:terrarium /etc/terrarium
 as_service sh -c 'echo "touch /sourced" >/etc/terrarium/java.env'
 echo 'touch /sourced-from-root' >etc/terrarium/zookeeper-env.sh
-run dpkg --force-depends -i /terrarium.deb </dev/null
+run dpkg --force-depends -i /terrarium-server.deb /terrarium.deb </dev/null
 grep '# mine' etc/terrarium/zoo.cfg
 run zkServer.sh version
 [ ! -e sourced ]
@@ -59,8 +59,8 @@ mkdir conf data
 echo 3 >data/myid
 run env ZOO_CONF_DIR=/conf ZOO_DATA_DIR=/data ZOO_DATA_LOG_DIR=/datalog /entrypoint.sh zkServer.sh version
 [ "$(run stat -c %U /conf/zoo.cfg /data/myid /datalog | sort -u)" = zookeeper ]
-run dpkg -r terrarium
+run dpkg -r terrarium terrarium-server
 [ -z "$(find usr/share/man usr/share/zsh usr/share/doc usr/lib/cmake -name '*terrarium*')" ]
 [ -f etc/terrarium/zoo.cfg ]
-run dpkg -P terrarium
+run dpkg -P terrarium-server
 [ ! -e etc/terrarium ] && [ ! -e var/lib/terrarium ] && [ ! -e var/lib/terrarium-log ]

@@ -1,9 +1,10 @@
 #!/bin/sh
-# Tests the files of the Debian package, and runs the server and the container's entry point from them.
-# usage: package.sh PACKAGE
+# Tests the files of the Debian packages, and runs the server and the container's entry point from the server's alone.
+# usage: package.sh FOLDER-OF-PACKAGES
 set -u
-[ -f "$1" ] || { echo "package: cannot run here: $1 was not built"; exit 77; }
-package=$(realpath "$1")
+[ -f "$1/terrarium.deb" ] || { echo "package: cannot run here: $1/terrarium.deb was not built"; exit 77; }
+package=$(realpath "$1/terrarium-server.deb")
+simulator=$(realpath "$1/terrarium.deb")
 cd "$(dirname "$0")/../.." || exit 70
 . tests/support/lib.sh
 make_work_on_disk
@@ -28,7 +29,6 @@ serve() {
     wait $pid || complain "the server of the package ends with $?"
 }
 serve "$work/unpacked"
-tests/packaging/pages.sh "$work/unpacked/usr" || complain 'the web pages'
 
 # The unit files, as far as they can be checked without systemd.
 if command -v systemd-analyze >/dev/null; then
@@ -42,5 +42,12 @@ else
 fi
 
 tests/packaging/container.sh "$work/unpacked/usr/bin/terrarium" . || complain 'the container'
-[ $failed = 0 ] && echo "package: $(basename "$package") is good"
+
+file "$work/unpacked/usr/bin/terrarium" | grep -q ', stripped' || complain 'the server is not stripped'
+# The Dockerfile adds the simulator's package without apt.
+libraries() { dpkg-deb -f "$1" Depends | tr ',' '\n' | grep -o 'lib[^ ]*' | sort; }
+[ "$(libraries "$simulator")" = "$(libraries "$package")" ] || complain "the simulator needs other libraries: $(libraries "$simulator")"
+dpkg-deb -x "$simulator" "$work/unpacked"
+tests/packaging/pages.sh "$work/unpacked/usr" || complain 'the web pages'
+[ $failed = 0 ] && echo 'package: both packages are good'
 exit $failed

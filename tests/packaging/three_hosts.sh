@@ -121,7 +121,7 @@ done
 
 # Purged, the package leaves the data, says where they are, and goes on with them when it comes back.
 on 3 su terrarium -s /bin/sh -c 'zkServer.sh --config /etc/terrarium stop'
-on 3 dpkg -P terrarium || complain 'it cannot be purged'
+on 3 dpkg -P terrarium-server || complain 'it cannot be purged'
 grep -q 'rm -r /var/lib/terrarium' space/3/last || complain "a purge does not say where the data are: $(cat space/3/last)"
 ls space/3/tree/var/lib/terrarium/version-2/log.* >/dev/null 2>&1 || complain 'a purge deletes the data'
 [ ! -e space/3/tree/etc/terrarium/zoo.cfg ] || complain 'a purge leaves the configuration'

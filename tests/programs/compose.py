@@ -330,8 +330,9 @@ driver.run(call)
 def own_image():
     """packaging/compose.yaml, with the entrypoint, the user and the settings of packaging/Dockerfile."""
     use_real_compose()
-    layer = Layer().programs(PROGRAM, *'bash sh env id find chown setpriv mkdir grep cat dirname basename readlink sed '
-                                       'test tr awk cut tail head uname sync mv'.split())
+    server = os.path.abspath(shutil.copy(f'{PROGRAM}-server', 'terrarium'))  # the image has no simulator
+    layer = Layer().programs(server, *'bash sh env id find chown setpriv mkdir grep cat dirname basename readlink sed '
+                                      'test tr awk cut tail head uname sync mv'.split())
     layer.link('/usr/bin', '../bin').add('/docker-entrypoint.sh', Path(ROOT, 'packaging/entrypoint.sh').read_bytes())
     for script in Path(ROOT, 'bin').iterdir():
         layer.add(f'/bin/{script.name}', script.read_bytes())

@@ -98,7 +98,7 @@ expect 0 '^built build/terrarium$' '^cmake --preset release$' build
 cp tools/demo tools/tour
 stand_in dpkg-query 'case "$*" in *wasi-libc) exit 1 ;; *) echo installed ;; esac'
 stand_in apt-get 'exit 0'
-stand_in cpack ': >terrarium_1.deb; : >terrarium-dev_1.deb'
+stand_in cpack ': >terrarium-server_1.deb; : >terrarium_1.deb; : >terrarium-dev_1.deb'
 ln -s "$(command -v ls)" "$work/bin/ls"
 for words in tour 'install prefix' package; do
     # shellcheck disable=SC2086
