@@ -1,7 +1,7 @@
 /* main_server.c - the entry point of `terrarium-server`, which is installed as bin/terrarium.
  *
  * It has the commands of an operator, but no simulator. It passes every other command line to the
- * complete program, including requests for help and mistakes, so that users see only one program. */
+ * complete program, including help and mistakes, so that users see only one program. */
 #include "cli/cli.h"
 #include "command/places.h"
 

@@ -1,4 +1,4 @@
-/* zk_acl_text.h - ACLs as zkCli writes them: SCHEME:ID:PERMS,... with PERMS of the letters cdrwa. */
+/* zk_acl_text.h - ACLs as zkCli writes them: SCHEME:ID:PERMS,... with the letters cdrwa. */
 #ifndef PROTOCOL_LINES_ZK_ACL_TEXT_H
 #define PROTOCOL_LINES_ZK_ACL_TEXT_H
 

@@ -1,5 +1,5 @@
-/* help_rig.h - real servers for tests: processes of build/terrarium-server in a temporary directory, on
- * ports that the kernel chose. Tests can wait for lines in their logs. */
+/* help_rig.h - real servers for tests: processes of build/terrarium-server in a temporary
+ * directory, on ports that the kernel chose. Tests can wait for lines in their logs. */
 #ifndef LIVE_HELP_RIG_H
 #define LIVE_HELP_RIG_H
 

@@ -4,10 +4,10 @@
 set -u
 # shellcheck source=tests/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
-TERRARIUM=$(readlink -f "$1")
 source=$(readlink -f "$2")
-export TERRARIUM
 work=$(mktemp -d)
+export TERRARIUM=$work/terrarium # the entry point knows the program by its installed name
+ln -s "$(readlink -f "$1")" "$TERRARIUM"
 cd "$work" || exit 70
 pid=
 leave() {

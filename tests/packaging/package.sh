@@ -1,5 +1,5 @@
 #!/bin/sh
-# Tests the files of the Debian packages, and runs the server and the container's entry point from the server's alone.
+# Tests the files of the Debian packages, and runs the server and the container's entry point from them.
 # usage: package.sh FOLDER-OF-PACKAGES
 set -u
 [ -f "$1/terrarium.deb" ] || { echo "package: cannot run here: $1/terrarium.deb was not built"; exit 77; }
@@ -41,13 +41,12 @@ else
     echo 'skipped: the unit files, because systemd-analyze is not installed (Debian: systemd)'
 fi
 
-tests/packaging/container.sh "$work/unpacked/usr/bin/terrarium" . || complain 'the container'
-
 file "$work/unpacked/usr/bin/terrarium" | grep -q ', stripped' || complain 'the server is not stripped'
 # The Dockerfile adds the simulator's package without apt.
 libraries() { dpkg-deb -f "$1" Depends | tr ',' '\n' | grep -o 'lib[^ ]*' | sort; }
 [ "$(libraries "$simulator")" = "$(libraries "$package")" ] || complain "the simulator needs other libraries: $(libraries "$simulator")"
 dpkg-deb -x "$simulator" "$work/unpacked"
+tests/packaging/container.sh "$work/unpacked/usr/bin/terrarium" . || complain 'the container'
 tests/packaging/pages.sh "$work/unpacked/usr" || complain 'the web pages'
 [ $failed = 0 ] && echo 'package: both packages are good'
 exit $failed
