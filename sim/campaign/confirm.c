@@ -1,5 +1,6 @@
 #include "sim/campaign/confirm.h"
 
+#include "base/ensure.h"
 #include "sim/load/guests.h"
 #include "sim/load/release.h"
 #include "sim/load/scenarios.h"
@@ -10,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+/* The reported world is much longer than the shrunk one, so its nearby worlds have a budget of
+ * events. A few always run, because the shrunk file may have lost a second way to the bug. */
 #define NEAR_REPORTED_LEAST  3u
 #define NEAR_REPORTED_MAX    30u
 #define NEAR_REPORTED_EVENTS 20000u /* about 5 CPU seconds of small servers */
@@ -320,5 +323,8 @@ void confirm_run(const struct confirm_ask *ask, struct confirmation *result)
                                                                                 : NEAR_REPORTED_MAX,
                                   .events_limit = NEAR_REPORTED_EVENTS + nearby.events / 4});
     }
+    ENSURE(result->passed <= nearby.count);
+    ENSURE((result->verdict == CONFIRM_PASSED) == (result->exit_code == CLI_OK) ||
+           result->verdict == CONFIRM_INCOMPLETE);
     scenario_drop(reported);
 }

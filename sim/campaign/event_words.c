@@ -3,7 +3,7 @@
 #include "sim/scenario/verbs.h"
 #include "sim/world/program.h"
 
-#define LETTERS_LEAST  4u
+#define LETTERS_LEAST  4u /* a shorter fragment would match unrelated lines */
 #define RANDOM_LEAST   5u /* places in which two random names differ */
 #define BLOCK_BYTES    4096u
 #define FRAGMENT_BYTES 64u

@@ -7,7 +7,7 @@
 #include "sim/runner/file_calls.h"
 #include "sim/support/protocol_traits.h"
 
-#define BURST_GAP_MS 1u
+#define BURST_GAP_MS 1u /* events with at most this gap count as one burst */
 
 struct event_kind *calibration_kind(struct calibration *calibration, enum event_class class,
                                     const char *words)

@@ -11,7 +11,7 @@
 #define FAULT_FEATURES 512u /* the others are symptoms */
 #define FEATURES       2048u
 #define KEPT           16u /* candidates of each group */
-#define LAST_FAULTS    3u
+#define LAST_FAULTS    3u  /* these count again, since a cause is usually close to its symptom */
 
 enum place {
     ANY_FAULT,

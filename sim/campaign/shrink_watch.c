@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+/* The default budget of CPU time is a minute, or a hundred times the first run if that is more, so
+ * that slow programs are shrunk too. Measuring the result may take half as much again. */
 #define BUDGET_US   60000000u
 #define BUDGET_RUNS 100u
 #define REMIND_US   30000000u /* without a terminal */

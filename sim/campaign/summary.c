@@ -21,7 +21,7 @@
 
 #include <string.h>
 
-#define EXIT_WARNINGS_MAX 20u
+#define EXIT_WARNINGS_MAX 20u /* further ones are only counted */
 
 #define COMMAND_BYTES (CLI_TESTED_BYTES + CAMPAIGN_AGAIN_BYTES + 400)
 
@@ -360,6 +360,7 @@ int campaign_report_conclude(const struct campaign_report *report,
     }
     facts.worst = cli_worse(facts.worst, worst);
     cli_conclude(&facts, NULL, &verdict);
+    ENSURE(report->found == 0 || verdict.exit_code != CLI_OK); /* a finding never passes */
     junit_case(report->world, verdict.exit_code, verdict.why, report->wall_us);
     if (!settings->json) {
         print_closing(report, settings, &verdict);
@@ -405,11 +406,27 @@ void campaign_report_take(struct campaign_report *report, const struct campaign_
     report->sim_us += outcome->sim_us;
 }
 
+/* Each world counts at most once, in a kind or as a known finding. A failure of the calibration has
+ * a kind but is no world. Merged reports come from files, so this cannot be asserted for them. */
+static void ensure_counts(const struct campaign_report *report, bool calibrated)
+{
+    uint64_t in_kinds = 0;
+
+    for (uint32_t i = 0; i < report->kind_count; i++) {
+        ENSURE(report->kinds[i].count > 0);
+        in_kinds += report->kinds[i].count;
+    }
+    ENSURE(report->found <= in_kinds || report->kind_count == CAMPAIGN_KINDS_MAX);
+    ENSURE(in_kinds + known_worlds(&report->known) <= report->worlds + (calibrated ? 1 : 0));
+    ENSURE(report->found <= report->worlds + (calibrated ? 1 : 0));
+}
+
 void campaign_report_close(struct campaign_report *report, const struct campaign_settings *settings)
 {
     const struct scenario *base = settings->ask.base;
     struct cli_tested tested = *cli_tested();
 
+    ensure_counts(report, settings->calibration != NULL);
     if (settings->calibration != NULL && settings->calibration->learned.cut_short_ms != 0) {
         report->warned = true;
     }

@@ -100,7 +100,9 @@ bool stalls_draw_switch(struct thread *thread, bool *stalls)
 {
     struct kernel *kernel = thread->kernel;
 
-    *stalls = draw_stall(kernel, 6); /* most turns end before they reach that place */
+    /* This is decided in advance, for a lock or a basic block that most turns end before they
+     * reach. Three times the rate makes up for those lost chances. */
+    *stalls = draw_stall(kernel, 6);
     return *stalls || (kernel->lock_switch_one_in > 0 &&
                        rand_below(&kernel->stalling, kernel->lock_switch_one_in) == 0 &&
                        thread_has_rival(thread));

@@ -1,5 +1,6 @@
 #include "sim/search/shrink/shrink_in.h"
 
+#include "base/ensure.h"
 #include "base/hash.h"
 #include "base/rand.h"
 #include "sim/layers/layers.h"
@@ -289,6 +290,8 @@ void shrink_restore(struct shrink *shrink, const struct shrink_stage *stage)
 static void keep(struct shrink *shrink, const struct shrink_text *text,
                  const struct shrink_size *size)
 {
+    ENSURE(text->count <= SCN_LINES_MAX);
+    ENSURE(!shrink->must_fit || fits(shrink, size));
     set_text(shrink, text);
     if (shrink->traits.runs_are_costly) {
         add_stage(shrink);
@@ -330,7 +333,7 @@ bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool ex
     const uint64_t until_us = shrink->until_us;
     const uint64_t longest_us = limit_us(shrink);
     struct scenario *scenario = shrink_parse(shrink, shrink_join(shrink, text));
-    struct shrink_signature signature;
+    struct shrink_signature signature = {.result = RUN_GOOD};
     struct measured measured = {.course = &trial->course};
     /* If more lines do nothing, for example because their client was removed, it fails for another
      * reason. */
@@ -354,6 +357,7 @@ bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool ex
     }
     same = same && shrink_controls_pass(shrink, scenario, text);
     scenario_drop(scenario);
+    trial->signature = signature;
     trial->report = *report;
     trial->size = measured.size;
     trial->until_us = shrink->until_us;
@@ -367,6 +371,11 @@ void shrink_adopt(struct shrink *shrink, const struct shrink_text *text,
 {
     const uint64_t runs = shrink->report->runs;
 
+    /* The trial may come from a worker process. A saved file stands for its finding, so it must
+     * fail like the original, with the same title. */
+    ENSURE(run_is_failure(trial->signature.result));
+    ENSURE(shrink_same(&trial->signature, &shrink->signature));
+    ENSURE(!shrink->frozen || trial->until_us == shrink->until_us);
     *shrink->report = trial->report;
     shrink->report->runs = runs;
     shrink->until_us = trial->until_us;
@@ -531,6 +540,8 @@ static void spread_delays(const struct run *run, const struct scenario *from, ui
     }
 }
 
+/* Attempts to find fixed delays with which the world fails without its seed. The original is long,
+ * so it gets few. The shrunk file runs fast and has fewer races to win, so it gets many. */
 #define SPREADS_FIRST 64u
 #define SPREADS_LAST  500u
 
@@ -715,6 +726,7 @@ static void reduce_within_size(struct shrink *shrink)
         (void)shrink_try(shrink, &shrink->text); /* updates the report */
         reduce(shrink);
     }
+    ENSURE(shrink->options->may_grow || shrink->text.count <= shrink->original.lines);
 }
 
 /* An empty file also misses a deadline, and no control run tells the two apart. So the workload and

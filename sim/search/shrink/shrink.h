@@ -6,7 +6,8 @@
  * removed, and waiting times shortened, until nothing more can be removed. A candidate is kept only
  * if it fails in the same way: by the same check, expectation, assertion or waiting line. Nearly
  * empty files violate expectations trivially, so control runs must pass (shrink_control.c).
- * The result never has more lines, simulated time or events than the original.
+ * The result has no more lines, simulated time or events than the original, unless `may_grow` is
+ * set or the world has programs.
  * (sim/search/shrink/README.md) */
 #ifndef SIM_SEARCH_SHRINK_SHRINK_H
 #define SIM_SEARCH_SHRINK_SHRINK_H
@@ -58,7 +59,7 @@ struct shrink_options {
 struct shrink_report {
     bool fails;      /* the given file does fail */
     bool needs_seed; /* the faults as lines do not reproduce it: the result keeps its fuzz line */
-    bool stopped;    /* go_on returned false */
+    bool stopped;    /* may_continue returned false */
     bool frozen;     /* only lines without effect could be removed safely */
     uint64_t runs;
     uint32_t lines_before, lines; /* without blank lines and comments, with the line for the seed */

@@ -1,6 +1,8 @@
 /* shrink_batch.c - tries several candidates at once, if the caller has worker processes. */
 #include "sim/search/shrink/shrink_in.h"
 
+#include "base/ensure.h"
+
 uint32_t shrink_first(const struct shrink *shrink, const struct shrink_tasks *tasks, void *slot)
 {
     const struct shrink_options *options = shrink->options;
@@ -47,6 +49,7 @@ uint32_t shrink_try_first(struct shrink *shrink, uint32_t count, shrink_writer *
         &(struct shrink_tasks){
             .count = count, .slot_bytes = sizeof(trial), .context = &batch, .work = judge},
         &trial);
+    ENSURE(first <= count);
     shrink->report->runs += first < count ? first : first - 1;
     if (first < count) {
         write(context, first);

@@ -8,6 +8,8 @@
 #include "sim/scenario/feature_list.h"
 #include "sim/scenario/verbs.h"
 
+/* Removing a feature changes the schedule, so a candidate may pass by chance. Each round without
+ * success is therefore repeated with other seeds, up to so many rounds. */
 #define IDLE_ROUNDS_MAX 6u
 
 struct round {

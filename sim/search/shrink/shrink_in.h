@@ -36,6 +36,7 @@ struct shrink_size {
 
 /* What the run of a candidate has shown. */
 struct shrink_trial {
+    struct shrink_signature signature;
     struct shrink_report report;
     struct shrink_size size;
     uint64_t until_us;

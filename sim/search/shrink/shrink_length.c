@@ -5,6 +5,8 @@
  * the very beginning of the run, and the result is twice as long as one that it rejects. */
 #include "sim/search/shrink/shrink_in.h"
 
+/* The first length that is tried. It doubles while it is below a third of the run, because the
+ * result is twice as long, and should still be clearly shorter. */
 #define LEAST_US   2500000u
 #define INSTANT_US 1u /* such a run has no warm-up either */
 

@@ -4,12 +4,18 @@
  * is only the best if it also fails in many of its nearby worlds. */
 #include "sim/search/shrink/shrink_in.h"
 
+#include "base/ensure.h"
+
+/* A sample only has to tell a frequent failure from a rare one, and each of its worlds can cost CPU
+ * seconds. So it ends at the first batch that brings enough failures. The size of a batch is fixed,
+ * so that the result does not depend on the number of workers. */
 #define BATCH            6u
-#define FAILURES_ENOUGH  4u /* for a sample */
+#define FAILURES_ENOUGH  4u
 #define SAMPLE_MAX       24u
-#define RIVAL_SAMPLE_MAX 12u
-#define RIVAL_LINES_MAX \
-    60u /* a longer text explains nothing, and the reported world is saved anyway */
+#define RIVAL_SAMPLE_MAX 12u /* a rival that wins is measured again, with SAMPLE_MAX */
+/* A longer text explains nothing, and the reported world is saved anyway. */
+#define RIVAL_LINES_MAX 60u
+/* A text that fails in one of so many worlds needs no rival. */
 #define ROBUST_ONE_IN 4u
 #define RIVALS_MAX    3u       /* longer ones */
 #define RECOUNT_FROM  1000001u /* numbers of worlds that no choice has seen */
@@ -83,6 +89,8 @@ static struct sample measure(struct shrink *shrink, const struct shrink_stage *s
             sample.failing = failed[i] ? first + sample.rate.tried : sample.failing;
         }
     }
+    ENSURE(sample.rate.tried <= most); /* both limits are whole batches */
+    ENSURE((sample.failing != 0) == (sample.rate.failed > 0));
     shrink->report->runs = runs;
     sample.cpu_us = spent_us(shrink) - start_us;
     return sample;
@@ -148,6 +156,7 @@ static void report_rate(struct shrink *shrink, struct sample sample)
     if (sample.stage != shrink->stage) {
         sample = measure(shrink, shrink->stage, RECOUNT_FROM, SAMPLE_MAX);
     }
+    ENSURE(sample.stage == shrink->stage); /* the saved rate must be that of the saved text */
     shrink->report->rate = sample.rate;
     shrink->report->nearby_count =
         nearby_count(sample.rate, sample.rate.tried == 0 ? 0 : sample.cpu_us / sample.rate.tried);

@@ -5,11 +5,14 @@
 #include "sim/scenario/twins.h"
 #include "sim/scenario/verbs.h"
 
-#define SECOND_US    1000000u
-#define GAP_US       2000000u /* the most that remains of the time of steps that have gone */
-#define GRACE_US     2000000u /* a candidate may fail so much later than predicted */
+#define SECOND_US 1000000u
+#define GAP_US    2000000u /* the most that remains of the time of steps that have gone */
+#define GRACE_US  2000000u /* a candidate may fail so much later than predicted */
+/* A wait of this length counts as stuck, and a brief candidate shortens longer ones to it. */
 #define LONG_WAIT_US 5000000u
-#define JITTER_US    370000u
+/* Each variant begins so much later. It is no round time, so the faults meet the programs' timers
+ * in another phase. */
+#define JITTER_US 370000u
 
 struct writer {
     const struct sequence *sequence;

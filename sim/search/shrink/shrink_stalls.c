@@ -4,7 +4,7 @@
 #include "sim/scenario/verbs.h"
 
 #define CANDIDATES_MAX 16u
-#define SHORT_US       200000u
+#define SHORT_US       200000u /* the halving ends here, since each step costs up to six runs */
 #define PPM            1000000u
 
 struct stall {

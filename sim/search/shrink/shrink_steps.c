@@ -8,11 +8,11 @@
 
 #include "base/hash.h"
 
-#define BATCH       4u
-#define TRIED_MAX   1024u
-#define STEPS_FEW   4u /* with so few, further variants are not worth their time */
-#define LINES_FEW   9u /* with so few, the triggers stay, because they explain the finding */
-#define IDLE_ROUNDS 3u
+#define BATCH       4u /* candidates at once; fixed, so that the workers do not change the result */
+#define TRIED_MAX   1024u    /* a forgotten candidate only costs another run */
+#define STEPS_FEW   4u       /* with so few, further variants are not worth their time */
+#define LINES_FEW   9u       /* with so few, the triggers stay, because they explain the finding */
+#define IDLE_ROUNDS 3u       /* variants to try, since a candidate can pass by chance */
 #define WORLDS_MAX  12u      /* the cost of one search for episodes */
 #define START_US    3000000u /* starting the programs costs about as much as this simulated time */
 

@@ -6,6 +6,8 @@
 
 #include "sim/scenario/verbs.h"
 
+/* If the fault is not needed and a quarter of the worlds fail, all of these pass by chance in 3 %
+ * of cases. For a rarer failure, shrink_nearby.c discards the result. */
 #define TRIALS 12u
 
 struct omission {
