@@ -504,6 +504,7 @@ def main():
     global PROGRAM, SCRIPTS
     with tempfile.TemporaryDirectory() as directory:
         os.chdir(directory)
+        shutil.copy(PROGRAM.removesuffix("-server"), directory)  # it has the help of the simulator
         PROGRAM = shutil.copy(PROGRAM, directory)  # other users may not reach the clone
         SCRIPTS = shutil.copytree(SCRIPTS, directory + "/bin")
         os.mkdir("data")
