@@ -131,7 +131,7 @@ endforeach()
 
 # --- with the profile-guided program, and with earlier releases ---
 set(needs build.shipped)
-set(variables TERRARIUM=build-shipped/terrarium)
+set(variables TERRARIUM=build-shipped/terrarium-server)
 server_test(shipped.history shipped 16 history.py)
 set(variables "")
 foreach(commit ${releases})
