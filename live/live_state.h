@@ -121,6 +121,8 @@ void live_tell_no_thread(struct live *live, const char *level, const char *purpo
 /* Returns `memory`; when that is NULL, live_no_memory. */
 void *live_need(struct live *live, void *memory);
 const char *live_directory(const struct live *live, uint32_t dir);
+/* Add bytes to the output of a connection, like FX_SEND. */
+void live_send(struct live *live, uint32_t conn, struct span bytes);
 /* Send the output, after the log lines of the same steps. */
 void live_flush(struct live *live);
 

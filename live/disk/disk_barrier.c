@@ -2,7 +2,7 @@
  *
  * No input reaches the process meanwhile. If it has asked for keepalives, another thread writes the
  * file, and the thread of the loop sends them. */
-#include "live/net/net.h"
+#include "live/live_state.h"
 
 struct disk_barrier {
     const char *path;
@@ -52,11 +52,8 @@ static void barrier_keep_alive(struct live *live, struct disk_barrier *barrier,
     }
     for (uint64_t sent = 0; sent < times && !barrier_ends_within(barrier, every_us); sent++) {
         for (uint32_t i = 0; i < count; i++) {
-            struct effect send = {
-                .kind = FX_SEND, .conn = keepalives[i].conn, .bytes = keepalives[i].bytes};
-
             if (sent < keepalives[i].times) {
-                net_send(live, &send);
+                live_send(live, keepalives[i].conn, keepalives[i].bytes);
             }
         }
         live_flush(live);

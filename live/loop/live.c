@@ -131,6 +131,11 @@ static void live_flush_log(struct live *live)
     log_queue_settle();
 }
 
+void live_send(struct live *live, uint32_t conn, struct span bytes)
+{
+    net_send(live, &(struct effect){.kind = FX_SEND, .conn = conn, .bytes = bytes});
+}
+
 void live_flush(struct live *live)
 {
     live_flush_log(live);

@@ -218,7 +218,8 @@ void zab_leader_refuse_all(struct zab_leader *leader, struct fx *fx, enum reason
 void zab_leader_on_login(struct zab_leader *leader, uint64_t now_us);
 /* A TLS handshake on the quorum port has made progress, so that wait begins again. */
 void zab_leader_on_handshake(struct zab_leader *leader, uint64_t now_us);
-/* Call it directly before a barrier: the learners that would not wait for it get pings meanwhile. */
+/* Call it directly before a barrier: the learners that would not wait for it get pings
+ * meanwhile. */
 void zab_leader_keep_alive(const struct zab_leader *leader, struct fx *fx);
 /* Check deadlines, send pings and continue streams. */
 void zab_leader_on_time(struct zab_leader *leader, struct fx *fx, uint64_t now_us);

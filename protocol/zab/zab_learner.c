@@ -192,8 +192,8 @@ void zab_learner_forward(struct zab_learner *learner, struct fx *fx, const struc
 
 /* ---- a backlog in memory ---- */
 
-/* Reloading reads the log since the last snapshot. This many bytes in a microsecond suit a disk that
- * is slow, because the server has no measurement of its reads. */
+/* Reloading reads the log since the last snapshot. This many bytes in a microsecond suit a disk
+ * that is slow, because the server has no measurement of its reads. */
 #define REPLAY_BYTES_PER_US 32u
 
 void zab_learner_weigh_backlog(struct zab_learner *learner, struct fx *fx)
@@ -295,8 +295,8 @@ static int32_t learner_state_epoch(const struct store *store)
     return (int32_t)(promised < 0 ? store_current_epoch(store) : zxid_epoch(promised));
 }
 
-/* A promise forbids acknowledgements in earlier epochs, and an observer without a pending vote gives
- * none that count. So only its history limits the leaders that it may follow. */
+/* A promise forbids acknowledgements in earlier epochs, and an observer without a pending vote
+ * gives none that count. So only its history limits the leaders that it may follow. */
 static int64_t learner_least_epoch(const struct zab_learner *learner)
 {
     const struct store *store = learner->deps.store;

@@ -120,9 +120,9 @@ void zab_learner_give_up(struct zab_learner *learner, enum reason why);
 /* Call this once when the role ends. Returns the time before which this server should not join the
  * same leader again. May emit TRACE_PEER_FAULTY. */
 uint64_t zab_learner_back_off(struct zab_learner *learner, struct fx *fx, uint64_t now_us);
-/* Call this when the role ends. The log may need a long time for the proposals that wait for it, and
- * none of those is acknowledged. If a snapshot is much faster, this sets `unlogged`, so that the
- * owner discards them as a crash would, and requests SNAP from the next leader. */
+/* Call this when the role ends. The log may need a long time for the proposals that wait for it,
+ * and none of those is acknowledged. If a snapshot is much faster, this sets `unlogged`, so that
+ * the owner discards them as a crash would, and requests SNAP from the next leader. */
 void zab_learner_weigh_backlog(struct zab_learner *learner, struct fx *fx);
 bool zab_learner_owns(const struct zab_learner *learner, uint32_t conn);
 /* In phase CONNECT: the host name that is being dialed; empty if that server has been removed. */

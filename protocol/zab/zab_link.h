@@ -49,8 +49,8 @@ void zab_link_send_txn(struct zab_link *link, struct fx *fx, const struct splice
 /* Send them before the held ones, unless one of those is behind a fence. */
 void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent);
 /* Call it directly before a barrier. The peer gives up after `limit_us` of silence, so the driver
- * repeats this empty packet meanwhile, until the peer's wait would exceed syncLimit. Does nothing if
- * `limit_us` is 0. */
+ * repeats this empty packet meanwhile, until the peer's wait would exceed syncLimit. Does nothing
+ * if `limit_us` is 0. */
 void zab_link_keep_alive(const struct zab_link *link, struct fx *fx, enum packet_type type,
                          int64_t zxid, uint64_t limit_us);
 /* No packet will overtake those that were sent so far. */

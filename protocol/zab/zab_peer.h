@@ -137,8 +137,8 @@ bool zab_lag_exceeds_size_limit(const struct zab_leader *leader, const struct za
 /* Only without lag files: drop the learners that are too far behind leader->commit_place. */
 void zab_lag_drop_distant(struct zab_leader *leader, struct fx *fx);
 
-/* zab_resync.c. An ACK of a follower that is behind the commits has `moved` its place, or not. This may drop
- * any follower. */
+/* zab_resync.c. An ACK of a follower that is behind the commits has `moved` its place, or not. This
+ * may drop any follower. */
 void zab_resync_on_lagging_ack(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                                bool moved, uint64_t now_us);
 /* Has it returned from such a drop, and does it still need its snapshot? */

@@ -14,9 +14,10 @@
 #define RESYNC_INIT_PARTS 4u
 /* The backlog must take so many times as long as the snapshot, whose size is only an estimate. */
 #define RESYNC_MARGIN 4u
-/* The fsyncs of a follower, one after another, as counted on real servers. Any return takes those of
- * the epoch files and of a new log. A snapshot adds a reload, its own, and the removal of the old
- * files. If its part exceeds initLimit, the follower keeps it, and needs new epoch files again. */
+/* The fsyncs of a follower, one after another, as counted on real servers. Any return takes those
+ * of the epoch files and of a new log. A snapshot adds a reload, its own, and the removal of the
+ * old files. If its part exceeds initLimit, the follower keeps it, and needs new epoch files
+ * again. */
 #define REJOIN_FSYNCS  6u
 #define RESYNC_FSYNCS  20u
 #define INSTALL_FSYNCS 10u

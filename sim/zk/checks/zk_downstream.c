@@ -68,8 +68,9 @@ static bool follows_well(const struct zk_run *zk, uint32_t leader, uint32_t proc
 /* ---- silent followers ---- */
 
 /* The leader, and the connected servers whose bytes it was offered within `lasts_us` before
- * `mono_us`. With `generous`, also those that may not be synchronised yet, the unmodified ones, which
- * announce no limit, and those that have just disconnected, which it notices only once a tick. */
+ * `mono_us`. With `generous`, also those that may not be synchronised yet, the unmodified ones,
+ * which announce no limit, and those that have just disconnected, which it notices only once a
+ * tick. */
 static uint64_t heard_within(const struct zk_run *zk, uint32_t leader, uint64_t mono_us,
                              uint64_t lasts_us, bool generous)
 {

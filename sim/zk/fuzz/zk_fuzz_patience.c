@@ -6,8 +6,8 @@
 
 #define RESYNC_FSYNCS 24u /* the most that the leader expects a snapshot to cost */
 
-/* The first `count` followers fall behind by up to `backlog_ms`. Returns the longest outage that this
- * may cause. */
+/* The first `count` followers fall behind by up to `backlog_ms`. Returns the longest outage that
+ * this may cause. */
 static uint64_t put_narrow_links(struct fuzz *fuzz, uint64_t count)
 {
     const uint64_t kib = fuzz_between(fuzz, 60, 120);
