@@ -44,9 +44,9 @@ static bool is_judged(const struct zk_run *zk, uint32_t leader)
 {
     struct server_view view;
 
-    return zk->servers[leader].role == ROLE_LEADING && zk->servers[leader].serving &&
-           !zk->record_dropped && guest_set_count(&zk->run->liars) == 0 &&
-           zk_view(zk, leader, &view);
+    return zk_is_server(zk, leader) && zk->servers[leader].role == ROLE_LEADING &&
+           zk->servers[leader].serving && !zk->record_dropped &&
+           guest_set_count(&zk->run->liars) == 0 && zk_view(zk, leader, &view);
 }
 
 /* Has `process` served under `leader` for so long, without a fault of either or of their link? A
@@ -144,14 +144,16 @@ static void on_retired(struct zk_run *zk, uint32_t leader, const struct effect *
 
 static void on_peer_refused(struct zk_run *zk, uint32_t leader, const struct effect *effect)
 {
-    struct downstream_server *state = downstream_of(zk, leader);
     const uint64_t mono_us = sim_step_mono_us(zk->run->sim, leader);
     const uint64_t init_us = config_us(zk->config.tick_ms * zk->config.init_ticks);
-    uint64_t enough = UINT64_C(1) << leader;
+    struct downstream_server *state;
+    uint64_t enough;
 
     if (reason_of(effect->bytes) != REASON_SNAPSHOT_IS_FASTER || !is_judged(zk, leader)) {
         return;
     }
+    state = downstream_of(zk, leader);
+    enough = UINT64_C(1) << leader;
     zk_probe_milestone(zk, ZK_MILESTONE_NEEDED_FOLLOWER);
     for (uint32_t p = 0; p < zk->server_count; p++) {
         const uint64_t resync_us = state->peers[p].resync_us;

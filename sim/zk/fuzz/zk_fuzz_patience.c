@@ -66,19 +66,32 @@ void fuzz_write_needed_followers(struct fuzz *fuzz)
 
 #define LONG_TICK_MS UINT64_C(500)
 
+/* A follower stops reading, because more waits for its log than its budget allows. Then so many
+ * others die that the quorum needs it. */
+static void put_waiting_follower(struct fuzz *fuzz, uint64_t sync_ms)
+{
+    fuzz_set(fuzz, "jute.maxbuffer=70000\nterrarium.bufferBytes=1000000");
+    fuzz_set(fuzz, fuzz_one_in(fuzz, 2) ? "terrarium.serveStaleData=true" : "");
+    fuzz_print(fuzz, "slow follower 1 #ms for 10s\n", sync_ms);
+    fuzz_print(fuzz, "at +[1..2000]ms c1 set /x0 bytes=60000 times=[10..25]\nat +[100..900]ms\n");
+    for (uint64_t follower = (fuzz->voters + 1) / 2; follower > 1; follower--) {
+        fuzz_print(fuzz, "          crash follower #\n", follower);
+    }
+}
+
 /* Each fsync takes longer than the limit of silence, but far less than syncLimit. */
 static void put_slow_ensemble(struct fuzz *fuzz, uint64_t silence_ms)
 {
-    const bool reconfigures = fuzz_one_in(fuzz, 2);
+    const uint64_t sync_ms = fuzz_between(fuzz, silence_ms, 3500);
 
-    fuzz_set(fuzz, reconfigures ? FUZZ_RECONFIG
-                                : "jute.maxbuffer=70000\nterrarium.bufferBytes=1000000\n"
-                                  "terrarium.flightBytes=2000000\nterrarium.serveStaleData=true");
-    fuzz_print(fuzz, "slow [all|followers|followers|leader] #ms for 10s\n",
-               fuzz_between(fuzz, silence_ms, 3500));
-    fuzz_print(fuzz, reconfigures ? "at +[1..2000]ms c1 reconfig add=s1\n"
-                                  : "at +[1..2000]ms c1 set /x0 bytes=60000 times=[10..25]\n");
-    fuzz_print(fuzz, "at +20s\nwithin 20s <expect> converged all\n");
+    if (fuzz_one_in(fuzz, 2)) {
+        put_waiting_follower(fuzz, sync_ms);
+    } else {
+        fuzz_set(fuzz, FUZZ_RECONFIG);
+        fuzz_print(fuzz, "slow [all|followers|leader] #ms for 10s\n", sync_ms);
+        fuzz_print(fuzz, "at +[1..2000]ms c1 reconfig add=s1\n");
+    }
+    fuzz_print(fuzz, "at +20s   start all\nwithin 20s <expect> converged all\n");
     fuzz_expect(fuzz, "always    expect leader == L from 1s\n");
 }
 
