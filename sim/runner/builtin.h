@@ -108,6 +108,8 @@ bool guest_disk_is_slow(const struct guest_run *run, uint32_t process);
 /* These two return the time at which the last fault ended, 0 if there was none, or GUEST_UNWELL
  * while one lasts. A process is well if it runs, its clock advances and its disk does not stall. */
 uint64_t guest_process_well_us(const struct guest_run *run, uint32_t process);
+/* The same, but slow fsyncs are no fault. */
+uint64_t guest_process_runs_us(const struct guest_run *run, uint32_t process);
 /* Both directions. A fault lasts until the data that it has delayed has arrived. A link with a rate
  * of loss or delay is well between the segments that it hits. */
 uint64_t guest_link_well_us(const struct guest_run *run, uint32_t one, uint32_t other);

@@ -43,6 +43,7 @@ struct run_process {
     struct sim_clock clock;
     uint64_t started_us; /* its last start */
     uint64_t touched_us; /* when a fault of it has last begun or ended, or will have ended */
+    uint64_t stopped_us; /* the same, but without slow fsyncs */
     uint64_t deaf_us;    /* the same for `deaf`, which does not stop it from sending */
     struct span death;   /* see run_note_death */
     const struct fault *crash_end; /* a crash that waits for the end of the current effect */

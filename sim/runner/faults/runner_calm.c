@@ -24,9 +24,15 @@ void run_disturb(struct run *run)
     run_count_change(run);
 }
 
-void run_touch(struct run *run, uint32_t process, uint64_t until_us)
+void run_touch_slowly(struct run *run, uint32_t process, uint64_t until_us)
 {
     run->processes[process].touched_us = later(run->processes[process].touched_us, until_us);
+}
+
+void run_touch(struct run *run, uint32_t process, uint64_t until_us)
+{
+    run_touch_slowly(run, process, until_us);
+    run->processes[process].stopped_us = later(run->processes[process].stopped_us, until_us);
 }
 
 void run_note_acted(struct run *run)
@@ -195,6 +201,15 @@ uint64_t guest_process_well_us(const struct guest_run *run, uint32_t process)
     return sim_is_deaf(run->sim, process) ? GUEST_UNWELL
                                           : later(sender_well_us(run_of(run), process),
                                                   run_of(run)->processes[process].deaf_us);
+}
+
+uint64_t guest_process_runs_us(const struct guest_run *run, uint32_t process)
+{
+    const struct run_process *state = &run_of(run)->processes[process];
+
+    return state->down || !runs(run_of(run), process) || sim_is_deaf(run->sim, process)
+               ? GUEST_UNWELL
+               : later(later(state->stopped_us, state->deaf_us), sim_glitch_us(run->sim, process));
 }
 
 static uint64_t direction_well_us(const struct run *run, uint32_t from, uint32_t to)

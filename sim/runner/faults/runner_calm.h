@@ -12,6 +12,8 @@ void run_disturb(struct run *run);
 uint64_t run_disturbed_us(const struct run *run);
 /* A fault affects the process until then. */
 void run_touch(struct run *run, uint32_t process, uint64_t until_us);
+/* The same for a fault that only makes its fsyncs slow. */
+void run_touch_slowly(struct run *run, uint32_t process, uint64_t until_us);
 /* A line injects or repairs a fault now: see guest_acted_us. */
 void run_note_acted(struct run *run);
 /* A server that has exited is started again now. */

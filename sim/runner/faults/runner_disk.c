@@ -104,7 +104,7 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
         uint64_t done_us = sim_now(run->sim) + disk.sync_max_us; /* a sync may have just begun */
 
         run_note_slow_until(run, done_us);
-        run_touch(run, process, done_us);
+        run_touch_slowly(run, process, done_us);
     } else if (disk.eio || disk.full || disk.fail_sync || disk.stall || disk.stall_dirs != 0) {
         run_touch(run, process, sim_now(run->sim));
     }

@@ -27,6 +27,8 @@ static void disturb_by(struct run *run, enum scn_fault fault, uint32_t process)
     run_disturb(run);
     if (fault == SCN_DEAF) {
         run->processes[process].deaf_us = sim_now(run->sim);
+    } else if (fault == SCN_SLOW) {
+        run_touch_slowly(run, process, sim_now(run->sim));
     } else if (fault != SCN_REPAIR &&
                fault != SCN_BACKUP) { /* disk_set knows whether it repairs anything */
         run_touch(run, process, sim_now(run->sim));

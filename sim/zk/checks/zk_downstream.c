@@ -61,7 +61,7 @@ static bool follows_well(const struct zk_run *zk, uint32_t leader, uint32_t proc
            server->serves_epoch == zk->servers[leader].serves_epoch &&
            zk_view(zk, process, &view) && zk_is_well_for(zk, server->serving_us, lasts_us) &&
            zk_is_well_for(zk, guest_process_well_us(zk->run, leader), lasts_us) &&
-           zk_is_well_for(zk, guest_process_well_us(zk->run, process), lasts_us) &&
+           zk_is_well_for(zk, guest_process_runs_us(zk->run, process), lasts_us) &&
            zk_is_well_for(zk, guest_link_well_us(zk->run, leader, process), lasts_us);
 }
 
