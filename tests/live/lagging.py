@@ -14,10 +14,10 @@ import time
 from pathlib import Path
 
 from help_flow import Client, Crowd, now, raw
-from help_link import Link
 from help_tls import certify, stores
 from support.checks import PATIENCE_S, Failure, cannot_run, wait_until
 from support.launcher import NO_ADMIN, STANDARD, Server, class_path, mode, word
+from support.links import Link
 from support.ports import free_ports
 
 MB = 1000000

@@ -14,9 +14,9 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 from help_flow import Client, Crowd, now, raw
-from help_link import Link
 from support.checks import PATIENCE_S, cannot_run, wait_until
 from support.launcher import NO_ADMIN, Server, class_path, mode
+from support.links import Link
 from support.ports import free_ports
 
 INIT_TICKS, SYNC_TICKS = 10, 12

@@ -11,8 +11,9 @@ import subprocess
 import sys
 import time
 
-from stalled_disks import answer, build_library, session, stalled, start
+from stalled_disks import answer, session, start
 from support.checks import ROOT, cannot_run, check, expect, run, wait_until
+from support.disks import build_library, stalled
 from support.launcher import BRIEF_JVM, JARS, Ensemble, apache_command, class_path
 
 LINES = 'tickTime=2000\ninitLimit=10\nsyncLimit=30\nmaxClientCnxns=0\n'

@@ -11,10 +11,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from help_link import Link
-from stalled_disks import build_library, stalled
 from support.checks import cannot_run, check, expect, run, wait_until
+from support.disks import build_library, slow_fsyncs_prefix, stalled
 from support.launcher import Ensemble, apache_command, class_path
+from support.links import Link
 from support.ports import listens
 
 LINES = 'tickTime=2000\ninitLimit=10\nsyncLimit=5\n'
@@ -68,7 +68,7 @@ def apache_followers(ensemble):
 
 def slow_fsyncs(ensemble):
     top = os.path.dirname(ensemble.work)
-    command = ['env', f'LD_PRELOAD={top}/stall.so', f'STALL_CONTROL={top}/stall', 'STALL_MS=2000', ensemble.program]
+    command = [*slow_fsyncs_prefix(top, 2000), ensemble.program]
     build_library(top)
     ensemble.start(LEADER, *FOLLOWERS)  # a first start has many more fsyncs
     wait_until('a first leader', lambda: all(map(ensemble.mode, ensemble.running)))

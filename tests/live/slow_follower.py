@@ -16,8 +16,8 @@ import time
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 
-from stalled_disks import build_library, stalled
 from support.checks import check, expect, run, wait_until
+from support.disks import build_library, slow_fsyncs_prefix, stalled
 from support.launcher import Ensemble, apache_command, word
 
 LIMIT_S = 3
@@ -34,8 +34,7 @@ def start(ensemble, top, apache=()):
     for group in (2, 3), (1,):
         for server in group:
             command = apache_command() if server in apache else [ensemble.program, 'server']
-            ensemble.start(server, command=['env', f'LD_PRELOAD={top}/stall.so', f'STALL_CONTROL={top}/stall',
-                                            'STALL_MS=1000', *command, ensemble.config(server)])
+            ensemble.start(server, command=[*slow_fsyncs_prefix(top, 1000), *command, ensemble.config(server)])
         wait_until('the servers to serve', lambda: all(map(ensemble.mode, ensemble.running)))
     return 2 if ensemble.mode(2) == 'leader' else 3
 

@@ -7,12 +7,12 @@ import contextlib
 import glob
 import logging
 import os
-import subprocess
 
 from kazoo.client import KazooClient
 from kazoo.handlers.threading import KazooTimeoutError
 
-from support.checks import ROOT, Failure, check, run, wait_until
+from support.checks import Failure, check, run, wait_until
+from support.disks import build_library, stalled
 from support.launcher import Ensemble
 
 LIMITS = 'tickTime=2000\ninitLimit=30\nsyncLimit=30\n'
@@ -25,11 +25,6 @@ def answer(result, what):
         return result.get(timeout=ANSWER_S)
     except KazooTimeoutError:
         raise Failure('no response to ' + what) from None
-
-
-def build_library(top):
-    subprocess.run(['cc', '-Wall', '-Wextra', '-O1', '-shared', '-fPIC', '-o', top + '/stall.so',
-                    ROOT + '/tests/live/clients/stall_disk.c'], check=True)
 
 
 def start(ensemble, top, *options):
@@ -47,16 +42,6 @@ def session(ensemble, server):
     client.start(60)
     yield client
     client.stop()
-
-
-@contextlib.contextmanager
-def stalled(top, path):
-    with open(top + '/stall', 'w', encoding='utf-8') as file:
-        file.write(path)
-    try:
-        yield
-    finally:
-        os.remove(top + '/stall')
 
 
 def last_mark(path):

@@ -10,7 +10,7 @@ now = time.monotonic
 class Link:
     """Relays connections to a quorum port at `rate` bytes per second, and counts those that the leader has answered."""
 
-    def __init__(self, target, rate):
+    def __init__(self, target: int, rate: float) -> None:
         self.target, self.rate, self.answered = target, rate, 0
         self.listener = self.narrow_socket()
         self.listener.bind(('127.0.0.1', 0))
@@ -19,29 +19,29 @@ class Link:
         threading.Thread(target=self.accept, daemon=True).start()
 
     @staticmethod
-    def narrow_socket():
+    def narrow_socket() -> socket.socket:
         end = socket.socket()
         end.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
         end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         return end
 
-    def close(self):
+    def close(self) -> None:
         self.listener.shutdown(socket.SHUT_RDWR)
         self.listener.close()
 
-    def accept(self):
+    def accept(self) -> None:
         with contextlib.suppress(OSError):
             while True:
                 threading.Thread(target=self.serve, args=self.listener.accept()[:1], daemon=True).start()
 
-    def serve(self, near):
+    def serve(self, near: socket.socket) -> None:
         with near, self.narrow_socket() as far, contextlib.suppress(OSError):
             far.connect(('127.0.0.1', self.target))
             threading.Thread(target=self.pump, args=(near, far), daemon=True).start()
             self.answered += len(far.recv(1, socket.MSG_PEEK))
             self.pump(far, near)
 
-    def pump(self, source, sink):
+    def pump(self, source: socket.socket, sink: socket.socket) -> None:
         due_at = now()
         with contextlib.suppress(OSError):
             # At a high rate, small pieces would cost CPU time that the servers need.
