@@ -40,7 +40,7 @@ def keytool(line):
 def certify(name, issuer=None, extensions=LOOPBACK, key=EC, options='-days 90'):
     """Make NAME.key, NAME.crt and NAME.pem (both) in the current directory. Without an issuer it is self-signed."""
     write(name + '.ext', extensions + '\n')
-    command(f'openssl req -newkey {key} -nodes -subj /CN={name} -keyout {name}.key -out {name}.csr')
+    command(f'openssl req -newkey {key} -nodes -subj /CN={os.path.basename(name)} -keyout {name}.key -out {name}.csr')
     signer = f'-CA {issuer}.crt -CAkey {issuer}.key -CAcreateserial' if issuer else f'-signkey {name}.key'
     command(f'openssl x509 -req -in {name}.csr {signer} -extfile {name}.ext -out {name}.crt {options}')
     write(name + '.pem', read(name + '.key') + read(name + '.crt'))
