@@ -5,7 +5,7 @@ import struct
 from typing import BinaryIO, cast
 
 CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_CHILDREN, PING, MULTI = 1, 2, 3, 4, 5, 8, 11, 14
-MULTI_READ, SET_WATCHES, GET_ALL_CHILDREN_NUMBER = 22, 101, 104
+RECONFIG, MULTI_READ, SET_WATCHES, GET_ALL_CHILDREN_NUMBER = 16, 22, 101, 104
 NEW_SESSION = bytes(8) + struct.pack('>i', 16) + bytes(16)
 ANY_VERSION = struct.pack('>i', -1)
 PATIENCE_S = 120
@@ -35,8 +35,8 @@ def set_watches(paths: list[bytes]) -> bytes:
 
 
 class Client:
-    def __init__(self, port: int) -> None:
-        self.socket = socket.create_connection(('127.0.0.1', port), PATIENCE_S)
+    def __init__(self, port: int, patience_s: float = PATIENCE_S) -> None:
+        self.socket = socket.create_connection(('127.0.0.1', port), patience_s)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = cast(BinaryIO, self.socket.makefile('rb', 512))
         self.session = NEW_SESSION

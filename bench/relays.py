@@ -1,14 +1,27 @@
-"""An ensemble whose servers reach each other through relays, so that a benchmark can reset or silence their links."""
+"""Ensembles whose servers reach each other through relays that can reset or silence their links, or through HAProxy."""
 import selectors
+import shutil
 import socket
 import struct
 import threading
 
 from servers import Ensemble
-from support.ports import free_ports
+from support.checks import cannot_run, wait_until
+from support.launcher import spawn
+from support.ports import free_ports, listens
 
 QUORUM, ELECTION = 0, 1
 HELLO_BYTES = 20  # protocol version, server id, length of the address
+HAPROXY_DEFAULTS = '''global
+  maxconn 200
+  nbthread 1
+defaults
+  mode tcp
+  retries 0
+  timeout connect 5s
+  timeout client 1h
+  timeout server 1h
+'''
 
 
 def readable(ends: list[socket.socket]) -> list[socket.socket]:
@@ -96,11 +109,8 @@ class RelayedEnsemble(Ensemble):
         self.relays = {(i, j, kind): Relay(port, ports[j, j, kind], ports[j, i, kind] if kind == ELECTION else None)
                        for (i, j, kind), port in ports.items() if i != j}
         for i in servers:
-            path = self.work / str(i + 1) / 'zoo.cfg'
-            lines = dict(line.split('=', 1) for line in path.read_text(encoding='ascii').split())
-            lines.update({f'server.{j + 1}': f'127.0.0.1:{ports[i, j, QUORUM]}:{ports[i, j, ELECTION]}' for j in servers})
-            lines.update(settings)
-            path.write_text(''.join(f'{key}={value}\n' for key, value in lines.items()), encoding='ascii')
+            members = {f'server.{j + 1}': f'127.0.0.1:{ports[i, j, QUORUM]}:{ports[i, j, ELECTION]}' for j in servers}
+            self.set_keys(i, members | settings)
 
     def host(self, server: int) -> str:
         return f'127.0.0.1:{self.ports[server]}'
@@ -111,3 +121,44 @@ class RelayedEnsemble(Ensemble):
             if server in (i, j) and kind in kinds:
                 relay.sender = (i, j).index(server) if state == 'deaf' else None
                 relay.set('silent' if state == 'deaf' else state)
+
+
+def find_haproxy() -> str:
+    return shutil.which('haproxy') or shutil.which('/usr/sbin/haproxy') or cannot_run('HAProxy', 'haproxy')
+
+
+class ProxiedEnsemble(Ensemble):
+    """Three servers. Each of `proxied` has HAProxy as a sidecar, so a link between two of them passes it twice."""
+
+    def __init__(self, command: list[str], place: str, proxied: tuple[int, ...]) -> None:
+        haproxy = find_haproxy()
+        super().__init__(command, 3, place)
+        self.routes: dict[int, int] = {}  # each port of HAProxy, and its target
+        for i in range(3):
+            for j in range(3):
+                hops = 0 if i == j else (i in proxied) + (j in proxied)
+                quorum = self.route(self.servers.quorum_port(j + 1), hops)
+                election = self.route(self.servers.election_port(j + 1), hops)
+                # Apache would call back at a server's own address, and so bypass the proxy. It ignores a wildcard.
+                address = '0.0.0.0' if i == j else '127.0.0.1'
+                self.set_keys(i, {f'server.{j + 1}': f'{address}:{quorum}:{election}'})
+        config = self.work / 'haproxy.cfg'
+        config.write_text(HAPROXY_DEFAULTS + ''.join(
+            f'listen port{port}\n  bind 127.0.0.1:{port}\n  server target 127.0.0.1:{target}\n'
+            for port, target in self.routes.items()), encoding='ascii')
+        self.proxy = spawn([haproxy, '-db', '-f', str(config)], str(self.work / 'haproxy.out'))
+
+    def route(self, target: int, hops: int) -> int:
+        for port in free_ports(hops):
+            self.routes[port], target = target, port
+        return target
+
+    def start(self, i: int) -> None:
+        if not self.running():
+            wait_until('HAProxy to listen', lambda: all(map(listens, self.routes)))
+        super().start(i)
+
+    def stop(self) -> None:
+        self.proxy.kill()
+        self.proxy.wait()
+        super().stop()

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from support import launcher
@@ -35,10 +35,13 @@ def zxid_of(path: Path) -> int:
 
 
 class Ensemble:
-    """Servers with fresh directories below `place`; `command` runs one when a configuration file is added."""
+    """Servers with fresh directories below `place`; `command` runs one when a configuration file is added.
+
+    For a mixed ensemble, replace items of `commands`."""
 
     def __init__(self, command: list[str], count: int, place: str) -> None:
         self.command = command
+        self.commands = [command] * count
         self.work = Path(tempfile.mkdtemp(prefix='terrarium-bench.', dir=place))
         self.servers = launcher.Ensemble(str(self.work), command[0], count, launcher.STANDARD + 'maxClientCnxns=0\n')
         self.ports = self.servers.ports[:count]
@@ -47,24 +50,37 @@ class Ensemble:
         """Adds lines to a server's zoo.cfg."""
         self.servers.configure(i + 1, lines)
 
+    def set_keys(self, i: int, settings: dict[str, str]) -> None:
+        """Adds keys to a server's zoo.cfg, and replaces its lines with the same keys."""
+        path = Path(self.servers.config(i + 1))
+        lines = dict(line.split('=', 1) for line in path.read_text(encoding='ascii').split())
+        path.write_text(''.join(f'{key}={value}\n' for key, value in (lines | settings).items()), encoding='ascii')
+
     def start(self, i: int) -> None:
-        self.servers.start(i + 1, command=[*self.command, self.servers.config(i + 1)])
+        self.servers.start(i + 1, command=[*self.commands[i], self.servers.config(i + 1)])
 
     def process(self, i: int) -> 'subprocess.Popen[bytes]':
         return self.servers.running[i + 1]
 
     def start_all(self) -> None:
-        for i in range(len(self.ports)):
+        self.start_group(range(len(self.ports)))
+
+    def start_group(self, group: Iterable[int]) -> None:
+        """Starts some servers, which must form a quorum with those that run, and waits until they serve."""
+        for i in group:
             self.start(i)
         self.wait_served()
 
+    def running(self) -> list[int]:
+        return [server - 1 for server in sorted(self.servers.running)]
+
     def wait_served(self, meanwhile: Callable[[float], object] = time.sleep, pause: float = 0.1) -> None:
-        """Waits until every server is a leader, a follower or standalone. Between attempts it calls meanwhile(pause)."""
+        """Waits until every started server serves clients. Between attempts it calls meanwhile(pause)."""
         end = time.monotonic() + PATIENCE_S
-        while not all(self.mode(i) in ('leader', 'follower', 'standalone') for i in range(len(self.ports))):
+        while not all(self.mode(i) in ('leader', 'follower', 'observer', 'standalone') for i in self.running()):
             if time.monotonic() > end:
-                tail = self.servers.log(1)[-2000:]
-                raise SystemExit(f'{tail}\n{self.command[0]} is not serving requests; the lines above are the end of the log of server 1')
+                tail = self.servers.log(self.running()[0] + 1)[-2000:]
+                raise SystemExit(f'{tail}\n{self.command[0]} is not serving requests; the lines above are the end of the log of its first server')
             meanwhile(pause)
 
     def mode(self, i: int) -> str:
