@@ -25,7 +25,7 @@ void bytes_clear(struct bytes *bytes)
 
 bool bytes_widen(struct bytes *bytes, size_t more)
 {
-    size_t room = bytes->room < BYTES_ROOM_FIRST / 2 ? BYTES_ROOM_FIRST : bytes->room * 2;
+    size_t capacity = bytes->room < BYTES_ROOM_FIRST / 2 ? BYTES_ROOM_FIRST : bytes->room * 2;
     uint8_t *at;
 
     if (bytes->failed) {
@@ -38,10 +38,10 @@ bool bytes_widen(struct bytes *bytes, size_t more)
     if (bytes->room - bytes->len >= more) {
         return true;
     }
-    if (room < bytes->len + more) {
-        room = bytes->len + more;
+    if (capacity < bytes->len + more) {
+        capacity = bytes->len + more;
     }
-    at = mem_get(bytes->mem, room);
+    at = mem_get(bytes->mem, capacity);
     if (at == NULL) {
         bytes->failed = true;
         return false;
@@ -51,7 +51,7 @@ bool bytes_widen(struct bytes *bytes, size_t more)
         mem_put(bytes->mem, bytes->at, bytes->room);
     }
     bytes->at = at;
-    bytes->room = room;
+    bytes->room = capacity;
     return true;
 }
 

@@ -61,7 +61,7 @@ static bool encoding_is_utf8(struct span text)
     return true;
 }
 
-enum err encoding_plain(struct span *text, struct bytes *room)
+enum err encoding_plain(struct span *text, struct bytes *buffer)
 {
     struct span rest = *text;
     uint8_t first = rest.len < 2 ? 0 : rest.at[0];
@@ -69,12 +69,12 @@ enum err encoding_plain(struct span *text, struct bytes *room)
     bool marked = (first == 0xff && second == 0xfe) || (first == 0xfe && second == 0xff);
     enum err err = ERR_OK;
 
-    bytes_clear(room);
+    bytes_clear(buffer);
     if (marked || (first == 0) != (second == 0)) { /* the first letter is ASCII */
         size_t skipped = marked ? 2 : 0;
 
         err = encoding_wide(span_make(rest.at + skipped, rest.len - skipped),
-                            marked ? first == 0xfe : first == 0, room);
+                            marked ? first == 0xfe : first == 0, buffer);
     } else {
         if (rest.len >= 3 && memcmp(rest.at, "\xef\xbb\xbf", 3) == 0) {
             rest = span_make(rest.at + 3, rest.len - 3);
@@ -87,12 +87,12 @@ enum err encoding_plain(struct span *text, struct bytes *room)
             return ERR_OK;
         }
         for (size_t i = 0; i < rest.len; i++) {
-            encoding_put(room, rest.at[i]);
+            encoding_put(buffer, rest.at[i]);
         }
     }
-    if (err == ERR_OK && room->failed) {
+    if (err == ERR_OK && buffer->failed) {
         return ERR_MEMORY;
     }
-    *text = err == ERR_OK ? bytes_span(room) : *text;
+    *text = err == ERR_OK ? bytes_span(buffer) : *text;
     return err;
 }

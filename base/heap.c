@@ -36,19 +36,19 @@ static inline bool heap_before(const struct heap_item *a, const struct heap_item
 
 static bool heap_widen(struct heap *heap)
 {
-    uint32_t room = heap->room == 0 ? HEAP_ROOM_FIRST : heap->room * 2;
+    uint32_t capacity = heap->room == 0 ? HEAP_ROOM_FIRST : heap->room * 2;
     struct heap_item *at;
 
     if (heap->room == HEAP_ROOM_MAX) {
         return false;
     }
-    at =
-        mem_grow(heap->mem, heap->at, (size_t)heap->room * sizeof(*at), (size_t)room * sizeof(*at));
+    at = mem_grow(heap->mem, heap->at, (size_t)heap->room * sizeof(*at),
+                  (size_t)capacity * sizeof(*at));
     if (at == NULL) {
         return false;
     }
     heap->at = at;
-    heap->room = room;
+    heap->room = capacity;
     return true;
 }
 

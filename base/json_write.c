@@ -27,14 +27,14 @@ INLINE void put(struct json *json, const char *text)
 
 INLINE void put_digits(struct json *json, uint64_t value, uint32_t base, uint32_t count_min)
 {
-    char room[DIGITS_MAX];
+    char buffer[DIGITS_MAX];
     uint32_t count = 0;
 
     do {
-        room[DIGITS_MAX - ++count] = "0123456789abcdef"[value % base];
+        buffer[DIGITS_MAX - ++count] = "0123456789abcdef"[value % base];
         value /= base;
     } while (value > 0 || count < count_min);
-    put_span(json, span_make(room + DIGITS_MAX - count, count));
+    put_span(json, span_make(buffer + DIGITS_MAX - count, count));
 }
 
 /* ---- strings ---- */
@@ -266,12 +266,12 @@ void json_key(struct json *json, const char *key)
 
 void json_key_i64(struct json *json, int64_t key)
 {
-    char room[DIGITS_MAX + 1];
+    char buffer[DIGITS_MAX + 1];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_i64(&text, key);
-    json_key(json, room);
+    json_key(json, buffer);
 }
 
 /* ---- values ---- */

@@ -109,8 +109,8 @@ static void map_place(struct map *map, uint64_t home, uint64_t key, void *value)
 /* Empty the next few slots of `old`. */
 static void map_move(struct map *map)
 {
-    uint64_t room = map->mask / 2 + 1;
-    uint64_t end = map->moved + MAP_MOVE_STEP < room ? map->moved + MAP_MOVE_STEP : room;
+    uint64_t capacity = map->mask / 2 + 1;
+    uint64_t end = map->moved + MAP_MOVE_STEP < capacity ? map->moved + MAP_MOVE_STEP : capacity;
 
     for (; map->moved < end; map->moved++) {
         struct map_slot *slot = &map->old[map->moved];
@@ -120,8 +120,8 @@ static void map_move(struct map *map)
             slot->value = map_gone_value();
         }
     }
-    if (map->moved == room) {
-        mem_put(map->mem, map->old, (size_t)room * sizeof(*map->old));
+    if (map->moved == capacity) {
+        mem_put(map->mem, map->old, (size_t)capacity * sizeof(*map->old));
         map->old = NULL;
     }
 }
@@ -129,17 +129,17 @@ static void map_move(struct map *map)
 /* Zero the next few slots of `next`; when all are zeroed, switch tables. */
 static void map_zero(struct map *map)
 {
-    uint64_t room = (map->mask + 1) * 2;
-    uint64_t left = room - map->zeroed;
+    uint64_t capacity = (map->mask + 1) * 2;
+    uint64_t left = capacity - map->zeroed;
     uint64_t part = left < MAP_ZERO_STEP ? left : MAP_ZERO_STEP;
 
     memset(map->next + map->zeroed, 0, (size_t)part * sizeof(*map->next));
     map->zeroed += part;
-    if (map->zeroed == room) {
+    if (map->zeroed == capacity) {
         map->old = map->slots;
         map->slots = map->next;
         map->next = NULL;
-        map->mask = room - 1;
+        map->mask = capacity - 1;
         map->moved = 0;
     }
 }

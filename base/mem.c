@@ -56,9 +56,9 @@ void *mem_grow(struct mem *mem, void *at, size_t size_old, size_t size_new)
     return fresh;
 }
 
-bool mem_widen(struct mem *mem, void *array, uint32_t *room, uint32_t count, size_t item)
+bool mem_widen(struct mem *mem, void *array, uint32_t *capacity, uint32_t count, size_t item)
 {
-    uint32_t more = *room == 0 ? 8 : *room;
+    uint32_t more = *capacity == 0 ? 8 : *capacity;
     void *at;
 
     while (more <= count) {
@@ -68,12 +68,12 @@ bool mem_widen(struct mem *mem, void *array, uint32_t *room, uint32_t count, siz
         more *= 2;
     }
     memcpy(&at, array, sizeof(at));
-    at = mem_grow(mem, at, *room * item, more * item);
+    at = mem_grow(mem, at, *capacity * item, more * item);
     if (at == NULL) {
         return false;
     }
-    memset((uint8_t *)at + *room * item, 0, (more - *room) * item);
+    memset((uint8_t *)at + *capacity * item, 0, (more - *capacity) * item);
     memcpy(array, &at, sizeof(at));
-    *room = more;
+    *capacity = more;
     return true;
 }

@@ -38,13 +38,13 @@ void mem_put(struct mem *mem, void *at, size_t size);
 void *mem_grow(struct mem *mem, void *at, size_t size_old, size_t size_new);
 
 /* Ensure capacity for one more item in an array of `count` items. `array` is the address of the
- * array pointer and *room is the capacity; new slots are zeroed. Returns false, with nothing
+ * array pointer and *capacity is the capacity; new slots are zeroed. Returns false, with nothing
  * changed, when out of memory. */
-bool mem_widen(struct mem *mem, void *array, uint32_t *room, uint32_t count, size_t item);
-static inline bool mem_reserve(struct mem *mem, void *array, uint32_t *room, uint32_t count,
+bool mem_widen(struct mem *mem, void *array, uint32_t *capacity, uint32_t count, size_t item);
+static inline bool mem_reserve(struct mem *mem, void *array, uint32_t *capacity, uint32_t count,
                                size_t item)
 {
-    return count < *room || mem_widen(mem, array, room, count, item);
+    return count < *capacity || mem_widen(mem, array, capacity, count, item);
 }
 
 /* -- malloc (or jemalloc, by link order) -- */

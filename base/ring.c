@@ -36,15 +36,15 @@ uint64_t ring_count(const struct ring *ring)
  * in one piece or wraps around again. */
 static bool ring_widen(struct ring *ring)
 {
-    uint32_t room = ring->room == 0 ? RING_ROOM_FIRST : ring->room * 2;
+    uint32_t capacity = ring->room == 0 ? RING_ROOM_FIRST : ring->room * 2;
     struct ring wider = *ring;
     uint64_t sequence = ring->head;
 
     if (ring->room == RING_ROOM_MAX) {
         return false;
     }
-    wider.room = room;
-    wider.at = mem_get(ring->mem, (size_t)room * ring->item_size);
+    wider.room = capacity;
+    wider.at = mem_get(ring->mem, (size_t)capacity * ring->item_size);
     if (wider.at == NULL) {
         return false;
     }

@@ -93,30 +93,30 @@ struct bytes *fx_out(struct fx *fx)
 static bool fx_next_chunk(struct fx *fx, size_t len)
 {
     struct fx_chunk **link = fx->chunk == NULL ? &fx->chunks : &fx->chunk->next;
-    size_t room = fx->chunk == NULL ? FX_CHUNK_FIRST : fx->chunk->room * 2;
+    size_t capacity = fx->chunk == NULL ? FX_CHUNK_FIRST : fx->chunk->room * 2;
     struct fx_chunk *chunk = *link;
 
     if (chunk == NULL || chunk->room < len) {
         if (len > SIZE_MAX / 2) {
             return false;
         }
-        if (room > FX_CHUNK_KEEP) {
-            room = FX_CHUNK_KEEP;
+        if (capacity > FX_CHUNK_KEEP) {
+            capacity = FX_CHUNK_KEEP;
         }
-        if (room < len) {
-            room = len;
+        if (capacity < len) {
+            capacity = len;
         }
         chunk = mem_get(fx->mem, sizeof(*chunk));
         if (chunk == NULL) {
             return false;
         }
-        chunk->at = mem_get(fx->mem, room);
+        chunk->at = mem_get(fx->mem, capacity);
         if (chunk->at == NULL) {
             mem_put(fx->mem, chunk, sizeof(*chunk));
             return false;
         }
         chunk->next = *link;
-        chunk->room = room;
+        chunk->room = capacity;
         *link = chunk;
     }
     fx->chunk = chunk;
@@ -199,18 +199,18 @@ static struct span fx_copy_spliced(struct fx *fx, const struct spliced *message)
 
 static bool fx_widen(struct fx *fx)
 {
-    uint32_t room = fx->room == 0 ? FX_ROOM_FIRST : fx->room * 2;
+    uint32_t capacity = fx->room == 0 ? FX_ROOM_FIRST : fx->room * 2;
     struct effect *list;
 
     if (fx->room >= FX_ROOM_MAX) {
         return false;
     }
-    list = mem_grow(fx->mem, fx->list, fx->room * sizeof(*list), room * sizeof(*list));
+    list = mem_grow(fx->mem, fx->list, fx->room * sizeof(*list), capacity * sizeof(*list));
     if (list == NULL) {
         return false;
     }
     fx->list = list;
-    fx->room = room;
+    fx->room = capacity;
     return true;
 }
 

@@ -5,10 +5,10 @@
 /* Digits of UINT64_MAX. */
 #define TEXT_DIGITS_MAX 20u
 
-void text_init(struct text *text, char *at, size_t room)
+void text_init(struct text *text, char *at, size_t capacity)
 {
-    ENSURE(room > 0);
-    *text = (struct text){.at = at, .room = room};
+    ENSURE(capacity > 0);
+    *text = (struct text){.at = at, .room = capacity};
     at[0] = '\0';
 }
 

@@ -14,7 +14,7 @@ struct text {
     bool cut;
 };
 
-void text_init(struct text *text, char *at, size_t room);
+void text_init(struct text *text, char *at, size_t capacity);
 void text_str(struct text *text, const char *str);
 void text_span(struct text *text, struct span span);
 /* Escape bytes for display: printable ASCII as is, `\n`, `\t`, `\\`, `\"`, otherwise `\xHH`. */

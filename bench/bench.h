@@ -50,14 +50,14 @@ static inline void bench_want_huge_pages(char **argv)
 }
 
 /* The path of znode `number`; there is a directory for every 1,000 znodes. */
-static inline struct span bench_path(uint64_t number, char *room, size_t size)
+static inline struct span bench_path(uint64_t number, char *buffer, size_t size)
 {
     unsigned long long directory = number / 1000;
     unsigned long long rest = number % 1000;
-    int len = rest == 0 ? snprintf(room, size, "/dir%06llu", directory)
-                        : snprintf(room, size, "/dir%06llu/node%06llu", directory, rest);
+    int len = rest == 0 ? snprintf(buffer, size, "/dir%06llu", directory)
+                        : snprintf(buffer, size, "/dir%06llu/node%06llu", directory, rest);
 
-    return span_make(room, (size_t)len);
+    return span_make(buffer, (size_t)len);
 }
 #define BENCH_NAME_LEN 10u /* length of the last path component: "node000042", "dir000000" */
 

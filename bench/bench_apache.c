@@ -146,7 +146,7 @@ static void sleep_until(uint64_t ns)
 /* ---- sessions ---- */
 
 /* The host list, rotated so that each session starts with a different host. */
-static void turn_hosts(uint64_t number, char *room, size_t size)
+static void turn_hosts(uint64_t number, char *buffer, size_t size)
 {
     const char *first = load.hosts;
     uint64_t count = 1;
@@ -157,7 +157,7 @@ static void turn_hosts(uint64_t number, char *room, size_t size)
     for (number %= count; number > 0; number--) {
         first = strchr(first, ',') + 1;
     }
-    must(snprintf(room, size, "%s%s%.*s", first, first > load.hosts ? "," : "",
+    must(snprintf(buffer, size, "%s%s%.*s", first, first > load.hosts ? "," : "",
                   first > load.hosts ? (int)(first - load.hosts) - 1 : 0, load.hosts) < (int)size,
          "too many hosts");
 }

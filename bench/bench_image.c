@@ -44,8 +44,8 @@ static void report(const struct bench *bench, const char *what, double value, co
 
 static void apply(struct bench *bench, int32_t type, uint64_t number)
 {
-    char room[64];
-    struct span path = bench_path(number, room, sizeof(room));
+    char buffer[64];
+    struct span path = bench_path(number, buffer, sizeof(buffer));
     struct txn_data data = {.span = span_make(bench->data, bench->data_len)};
     struct txn txn = {.header = {.type = type, .zxid = ++bench->zxid, .time = bench->zxid}};
 

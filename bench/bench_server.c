@@ -202,26 +202,26 @@ static void ask(struct bench *bench, uint32_t client, const struct wire_request 
 struct load {
     int32_t type;
     uint32_t data_len;
-    struct span (*path)(uint64_t number, char *room, size_t size);
+    struct span (*path)(uint64_t number, char *buffer, size_t size);
     uint64_t znodes;   /* request i uses znode i, unless `rand` is set */
     struct rand *rand; /* if set, picks a random znode below `znodes` */
 };
 
 /* Paths in a single directory. */
-static struct span flat_path(uint64_t number, char *room, size_t size)
+static struct span flat_path(uint64_t number, char *buffer, size_t size)
 {
-    int len = snprintf(room, size, "/path/node%06llu", (unsigned long long)number);
+    int len = snprintf(buffer, size, "/path/node%06llu", (unsigned long long)number);
 
-    return span_make(room, (size_t)len);
+    return span_make(buffer, (size_t)len);
 }
 
 static void ask_for(struct bench *bench, const struct load *load, uint32_t client, uint64_t i)
 {
     static uint8_t data[DATA_LEN];
     uint64_t number = load->rand == NULL ? i : rand_below(load->rand, load->znodes);
-    char room[64];
+    char buffer[64];
     struct wire_request request = {
-        .type = load->type, .path = load->path(number, room, sizeof(room)), .version = -1};
+        .type = load->type, .path = load->path(number, buffer, sizeof(buffer)), .version = -1};
 
     if (load->type == OP_CREATE || load->type == OP_SET_DATA) {
         request.data = span_make(data, load->data_len);

@@ -84,10 +84,10 @@ static void print_figures(uint64_t nodes)
 
 static void add_txn(struct bench *bench, int32_t type, uint64_t number)
 {
-    char room[64];
+    char buffer[64];
     struct txn txn = {.header = {.client_id = 1, .zxid = ++bench->zxid, .time = bench->zxid}};
     struct txn_data data = {.span = span_text("01234567")};
-    struct span path = bench_path(number, room, sizeof(room));
+    struct span path = bench_path(number, buffer, sizeof(buffer));
 
     txn.header.type = type;
     txn.has_digest = true;

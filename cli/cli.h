@@ -14,7 +14,7 @@ const char *cli_commit(void);
 void cli_accept_version_flag(int argc, char **argv);
 
 /* Read a line from standard input, with terminal echo off. Prints an error on failure. */
-bool cli_read_password(const char *command, char *room, int size);
+bool cli_read_password(const char *command, char *buffer, int size);
 
 extern const struct cli_command cli_sim_list, cli_sim_check, cli_sim_new, cli_sim_images,
     cli_server, cli_shell, cli_word, cli_log, cli_snapshot, cli_version, cli_bench, cli_recover,

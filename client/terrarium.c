@@ -276,10 +276,10 @@ int terrarium_get_timeout_ms(struct terrarium *client)
     return timeout_ms;
 }
 
-void terrarium_get_server(struct terrarium *client, char *text, size_t room)
+void terrarium_get_server(struct terrarium *client, char *text, size_t capacity)
 {
     pthread_mutex_lock(&client->lock);
-    snprintf(text, room, "%s", client->server);
+    snprintf(text, capacity, "%s", client->server);
     pthread_mutex_unlock(&client->lock);
 }
 

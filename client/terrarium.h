@@ -223,7 +223,7 @@ struct terrarium *terrarium_open_sasl(const struct terrarium_options *options,
                                       const struct terrarium_sasl *sasl, const char **why);
 /* Copy the cause and remedy of the last failed login, which has at most 1023 bytes and no secrets;
  * "" if none has failed since the last success. */
-void terrarium_get_login_failure(struct terrarium *client, char *text, size_t room);
+void terrarium_get_login_failure(struct terrarium *client, char *text, size_t capacity);
 
 /* Wait until there is a connection. Errors: SESSIONEXPIRED, AUTHFAILED; OPERATIONTIMEOUT after
  * timeout_ms (< 0: no limit). */
@@ -240,7 +240,7 @@ int64_t terrarium_get_session(struct terrarium *client);
 /* The session timeout that the server granted; 0 before the first connection. */
 int terrarium_get_timeout_ms(struct terrarium *client);
 /* Copy "host:port" of the current server, or of the last one tried; "" before the first attempt. */
-void terrarium_get_server(struct terrarium *client, char *text, size_t room);
+void terrarium_get_server(struct terrarium *client, char *text, size_t capacity);
 /* Switch to another server now, keeping the session. */
 void terrarium_move(struct terrarium *client);
 

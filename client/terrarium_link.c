@@ -349,15 +349,15 @@ static void link_read(struct terrarium *client)
     ssize_t got;
 
     if (link->in_room - link->in_len < READ_BYTES / 2) {
-        size_t room = link->in_room == 0 ? READ_BYTES : link->in_room * 2;
-        uint8_t *grown = realloc(link->in, room);
+        size_t capacity = link->in_room == 0 ? READ_BYTES : link->in_room * 2;
+        uint8_t *grown = realloc(link->in, capacity);
 
         if (grown == NULL) {
             client->fatal = true;
             return;
         }
         link->in = grown;
-        link->in_room = room;
+        link->in_room = capacity;
     }
     got = recv(link->fd, link->in + link->in_len, link->in_room - link->in_len, 0);
     if (got > 0) {

@@ -27,16 +27,16 @@ static void *reply_get(struct reply_block *block, size_t size)
 
     size = (size + sizeof(max_align_t) - 1) / sizeof(max_align_t) * sizeof(max_align_t);
     if (chunk == NULL || chunk->room - chunk->len < size) {
-        size_t room = size > CHUNK_BYTES ? size : CHUNK_BYTES;
+        size_t capacity = size > CHUNK_BYTES ? size : CHUNK_BYTES;
 
-        chunk = malloc(sizeof *chunk + room);
+        chunk = malloc(sizeof *chunk + capacity);
         if (chunk == NULL) {
             block->failed = true;
             return NULL;
         }
-        *chunk = (struct reply_chunk){.next = block->chunks, .room = room};
+        *chunk = (struct reply_chunk){.next = block->chunks, .room = capacity};
         block->chunks = chunk;
-        block->bytes += room;
+        block->bytes += capacity;
     }
     at = chunk->len;
     chunk->len += size;

@@ -88,9 +88,9 @@ void terrarium_sasl_note(struct terrarium *client, bool connected)
     }
 }
 
-void terrarium_get_login_failure(struct terrarium *client, char *text, size_t room)
+void terrarium_get_login_failure(struct terrarium *client, char *text, size_t capacity)
 {
     pthread_mutex_lock(&client->lock);
-    snprintf(text, room, "%s", client->login_failure);
+    snprintf(text, capacity, "%s", client->login_failure);
     pthread_mutex_unlock(&client->lock);
 }

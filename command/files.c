@@ -23,7 +23,7 @@ bool cli_read(const char *path, struct cli_text *text)
 {
     bool is_stdin = strcmp(path, "-") == 0;
     FILE *file = is_stdin ? stdin : fopen(path, "rb");
-    size_t room = 0;
+    size_t capacity = 0;
     bool good;
 
     *text = (struct cli_text){0};
@@ -34,9 +34,9 @@ bool cli_read(const char *path, struct cli_text *text)
     for (;;) {
         size_t count;
 
-        if (text->len == room) {
+        if (text->len == capacity) {
             char *grown =
-                is_too_large(text) ? NULL : realloc(text->at, room == 0 ? 8192 : room * 2);
+                is_too_large(text) ? NULL : realloc(text->at, capacity == 0 ? 8192 : capacity * 2);
 
             if (grown == NULL) {
                 free(text->at);
@@ -46,9 +46,9 @@ bool cli_read(const char *path, struct cli_text *text)
                 goto done;
             }
             text->at = grown;
-            room = room == 0 ? 8192 : room * 2;
+            capacity = capacity == 0 ? 8192 : capacity * 2;
         }
-        count = fread(text->at + text->len, 1, room - text->len, file);
+        count = fread(text->at + text->len, 1, capacity - text->len, file);
         if (count == 0) {
             break;
         }
@@ -70,7 +70,7 @@ done:
 bool cli_read_text(const char *path, struct cli_text *text)
 {
     struct mem_heap heap;
-    struct bytes room;
+    struct bytes buffer;
     struct span plain;
     enum err err;
 
@@ -78,29 +78,29 @@ bool cli_read_text(const char *path, struct cli_text *text)
         return false;
     }
     mem_heap_init(&heap, UINT64_MAX);
-    bytes_init(&room, &heap.mem);
+    bytes_init(&buffer, &heap.mem);
     plain = span_make(text->at, text->len);
-    err = encoding_plain(&plain, &room);
+    err = encoding_plain(&plain, &buffer);
     if (err != ERR_OK) {
         cli_error(path, err == ERR_FORMAT ? ENCODING_WHY : err_text(err));
         free(text->at);
         text->at = NULL;
-    } else if (room.len == 0) {
+    } else if (buffer.len == 0) {
         text->len = plain.len;
         if (plain.len > 0) {
             memmove(text->at, plain.at, plain.len);
         }
     } else {
         free(text->at);
-        *text = (struct cli_text){.at = malloc(room.len), .len = room.len};
+        *text = (struct cli_text){.at = malloc(buffer.len), .len = buffer.len};
         if (text->at == NULL) {
             cli_error(path, err_text(ERR_MEMORY));
             err = ERR_MEMORY;
         } else {
-            memcpy(text->at, room.at, room.len);
+            memcpy(text->at, buffer.at, buffer.len);
         }
     }
-    bytes_drop(&room);
+    bytes_drop(&buffer);
     return err == ERR_OK;
 }
 
@@ -250,7 +250,7 @@ bool cli_can_fill(const char *directory)
 
 #define FIRST_LINE_BYTES 4096u
 
-bool cli_first_line(const char *path, char *room, int size)
+bool cli_first_line(const char *path, char *buffer, int size)
 {
     FILE *file = fopen(path, "r");
     char start[FIRST_LINE_BYTES];
@@ -271,10 +271,10 @@ bool cli_first_line(const char *path, char *room, int size)
     if (err == ERR_OK) {
         len = text.len < (size_t)size ? text.len : (size_t)size - 1;
         if (len > 0) {
-            memcpy(room, text.at, len);
+            memcpy(buffer, text.at, len);
         }
-        room[len] = '\0';
-        room[strcspn(room, "\r\n")] = '\0';
+        buffer[len] = '\0';
+        buffer[strcspn(buffer, "\r\n")] = '\0';
     }
     bytes_drop(&plain);
     errno = err == ERR_OK ? 0 : EILSEQ;

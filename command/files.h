@@ -30,6 +30,6 @@ bool cli_spares_input(const char *output, const char *input);
 bool cli_can_fill(const char *directory);
 /* Read the first line of a small text file, without its newline, truncated to fit. Sets errno on
  * failure. */
-bool cli_first_line(const char *path, char *room, int size);
+bool cli_first_line(const char *path, char *buffer, int size);
 
 #endif

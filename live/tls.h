@@ -72,8 +72,9 @@ bool tls_store_is_shared(const struct tls_file files[TLS_ROLE_COUNT]);
 
 struct tls_context;
 /* Read the files and build a context; may be called from any thread. On failure, returns NULL and
- * writes "KEY: PROBLEM" to `why`, which has `room` bytes. */
-struct tls_context *tls_context_make(const struct tls_settings *settings, char *why, size_t room);
+ * writes "KEY: PROBLEM" to `why`, which has `capacity` bytes. */
+struct tls_context *tls_context_make(const struct tls_settings *settings, char *why,
+                                     size_t capacity);
 void tls_context_drop(struct tls_context *context);
 /* Warnings about the settings, in the form of `why`; NULL after the last. */
 const char *tls_context_warning(const struct tls_context *context, uint32_t index);
@@ -122,7 +123,7 @@ void tls_take(struct tls *tls, struct bytes *out);
 void tls_end(struct tls *tls, struct bytes *out);
 /* The subject of the peer's certificate, exactly as Java's X500Principal.getName formats it; "" if
  * the peer sent no certificate or the subject does not fit. */
-void tls_subject(const struct tls *tls, char *out, size_t room);
+void tls_subject(const struct tls *tls, char *out, size_t capacity);
 const char *tls_why(const struct tls *tls);
 
 #endif

@@ -130,11 +130,11 @@ static size_t node_name_end(size_t name_len)
 /* Capacity for inline data: at least a pointer, which is stored there if the data is separate. */
 static uint8_t node_room(size_t name_end, size_t data_len)
 {
-    size_t room =
+    size_t capacity =
         data_len < sizeof(uint8_t *) || data_len > NODE_ROOM_MAX ? sizeof(uint8_t *) : data_len;
-    size_t spare = -(name_end + room) & (NODE_GRAIN - 1);
+    size_t spare = -(name_end + capacity) & (NODE_GRAIN - 1);
 
-    return (uint8_t)(room + spare > NODE_ROOM_MAX ? room : room + spare);
+    return (uint8_t)(capacity + spare > NODE_ROOM_MAX ? capacity : capacity + spare);
 }
 
 static void node_put_name(struct node *node, struct span name)
@@ -285,8 +285,8 @@ struct node *node_make(const struct tree *tree, const struct tree_new_node *new_
         (uint8_t)((uint32_t)kind | (path_undigested(new_node->path) ? NODE_UNDIGESTED : 0));
     size_t lead = node_lead_size(flags);
     size_t name_end = node_name_end(new_node->name.len);
-    uint8_t room = node_room(name_end, new_node->data.span.len);
-    uint8_t *block = mem_get(tree->mem, lead + name_end + room);
+    uint8_t buffer = node_room(name_end, new_node->data.span.len);
+    uint8_t *block = mem_get(tree->mem, lead + name_end + buffer);
     struct node *node;
     uint8_t *fresh;
 
@@ -296,7 +296,7 @@ struct node *node_make(const struct tree *tree, const struct tree_new_node *new_
     node = (struct node *)(void *)(block + lead);
     /* This also writes the struct's tail padding, which the inline data area covers. */
     *node = (struct node){.flags = flags,
-                          .room = room,
+                          .room = buffer,
                           .walks = tree->walk_polarity,
                           .hash = new_node->hash,
                           .czxid = stat->czxid,

@@ -9,12 +9,12 @@
  * this part of the value. */
 #define SHARED_REST_PARTS 64u
 
-struct shared_txn *shared_txn_make(struct mem *mem, size_t room)
+struct shared_txn *shared_txn_make(struct mem *mem, size_t capacity)
 {
-    struct shared_txn *shared = mem_get(mem, sizeof(*shared) + room);
+    struct shared_txn *shared = mem_get(mem, sizeof(*shared) + capacity);
 
     if (shared != NULL) {
-        *shared = (struct shared_txn){.mem = mem, .room = room, .references = 1};
+        *shared = (struct shared_txn){.mem = mem, .room = capacity, .references = 1};
     }
     return shared;
 }

@@ -21,7 +21,7 @@ struct shared_txn {
 };
 
 /* Returns one reference, or NULL if there is no memory. */
-struct shared_txn *shared_txn_make(struct mem *mem, size_t room);
+struct shared_txn *shared_txn_make(struct mem *mem, size_t capacity);
 void shared_txn_hold(struct shared_txn *shared);
 /* The last reference frees it at once. */
 void shared_txn_release(struct shared_txn *shared);

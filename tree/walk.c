@@ -307,15 +307,15 @@ static bool walk_has_budget(struct walk_budget *budget)
 static bool walk_take_early(struct walk *walk, struct bytes *early, struct walk_budget *budget)
 {
     size_t left = early->len - walk->early_taken;
-    size_t room;
+    size_t capacity;
 
     if (left == 0) {
         return true;
     }
     ENSURE(budget->out != NULL);
-    room = budget->out->len < budget->until ? budget->until - budget->out->len : 0;
-    if (room < left) {
-        left = room;
+    capacity = budget->out->len < budget->until ? budget->until - budget->out->len : 0;
+    if (capacity < left) {
+        left = capacity;
     }
     bytes_raw(budget->out, early->at + walk->early_taken, left);
     walk->early_taken += left;

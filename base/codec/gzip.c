@@ -85,18 +85,18 @@ void gzip_drop(struct gzip *gzip)
 
 enum err gzip_put(struct gzip *gzip, struct span plain, bool last, struct bytes *out)
 {
-    uint8_t room[PIECE_BYTES];
+    uint8_t buffer[PIECE_BYTES];
     z_stream *stream = &gzip->stream;
     int result;
 
     ENSURE(plain.len <= UINT_MAX);
     gzip_set_input(stream, plain);
     do {
-        stream->next_out = room;
-        stream->avail_out = sizeof(room);
+        stream->next_out = buffer;
+        stream->avail_out = sizeof(buffer);
         result = deflate(stream, last ? Z_FINISH : Z_NO_FLUSH);
         ENSURE(result == Z_OK || result == Z_STREAM_END || result == Z_BUF_ERROR);
-        bytes_raw(out, room, sizeof(room) - stream->avail_out);
+        bytes_raw(out, buffer, sizeof(buffer) - stream->avail_out);
     } while (stream->avail_out == 0);
     ENSURE(stream->avail_in == 0 && (!last || result == Z_STREAM_END));
     return out->failed ? ERR_MEMORY : ERR_OK;
@@ -150,7 +150,7 @@ static enum err gunzip_err(const z_stream *stream, int result)
     }
 }
 
-enum err gunzip_next(struct gunzip *gunzip, struct span *packed, uint8_t *room, size_t size,
+enum err gunzip_next(struct gunzip *gunzip, struct span *packed, uint8_t *buffer, size_t size,
                      size_t *len)
 {
     z_stream *stream = &gunzip->stream;
@@ -158,7 +158,7 @@ enum err gunzip_next(struct gunzip *gunzip, struct span *packed, uint8_t *room, 
     bool stuck = false;
 
     ENSURE(size > 0 && size <= UINT_MAX);
-    stream->next_out = room;
+    stream->next_out = buffer;
     stream->avail_out = (uInt)size;
     /* Run even without input: the stream may have buffered output. */
     while (err == ERR_OK && !stuck && stream->avail_out > 0 &&

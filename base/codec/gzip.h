@@ -26,11 +26,11 @@ struct gunzip;
 /* NULL: out of memory. gunzip_drop(NULL) is allowed. */
 struct gunzip *gunzip_make(struct mem *mem);
 void gunzip_drop(struct gunzip *gunzip);
-/* Decompress into `room`, consuming input from the front of *packed. *len is the number of bytes
+/* Decompress into `buffer`, consuming input from the front of *packed. *len is the number of bytes
  * written, at most `size`; fewer means that more input is needed. Concatenated streams count as
  * one, as in gzip(1). Errors: ERR_FORMAT, ERR_CHECKSUM, ERR_MEMORY; earlier output remains
  * valid. */
-enum err gunzip_next(struct gunzip *gunzip, struct span *packed, uint8_t *room, size_t size,
+enum err gunzip_next(struct gunzip *gunzip, struct span *packed, uint8_t *buffer, size_t size,
                      size_t *len);
 /* True if the input so far ends at the end of a stream. */
 bool gunzip_is_whole(const struct gunzip *gunzip);

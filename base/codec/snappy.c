@@ -196,7 +196,7 @@ static enum err snappy_take(struct unsnappy *unsnappy)
     return err;
 }
 
-enum err unsnappy_next(struct unsnappy *unsnappy, struct span *packed, uint8_t *room, size_t size,
+enum err unsnappy_next(struct unsnappy *unsnappy, struct span *packed, uint8_t *buffer, size_t size,
                        size_t *len)
 {
     bool whole = true;
@@ -209,7 +209,7 @@ enum err unsnappy_next(struct unsnappy *unsnappy, struct span *packed, uint8_t *
         size_t part = left < size - *len ? left : size - *len;
 
         if (part > 0) {
-            memcpy(room + *len, unsnappy->plain.at + unsnappy->given, part);
+            memcpy(buffer + *len, unsnappy->plain.at + unsnappy->given, part);
             unsnappy->given += part;
             *len += part;
             continue;

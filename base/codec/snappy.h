@@ -19,9 +19,9 @@ struct unsnappy;
 /* NULL: out of memory. unsnappy_drop(NULL) is allowed. */
 struct unsnappy *unsnappy_make(struct mem *mem);
 void unsnappy_drop(struct unsnappy *unsnappy);
-/* Like gunzip_next: decompress the front of *packed into `room`. *len is at most `size`; less means
- * that more input is needed. Errors: ERR_MAGIC, ERR_FORMAT, ERR_LONG, ERR_MEMORY. */
-enum err unsnappy_next(struct unsnappy *unsnappy, struct span *packed, uint8_t *room, size_t size,
+/* Like gunzip_next: decompress the front of *packed into `buffer`. *len is at most `size`; less
+ * means that more input is needed. Errors: ERR_MAGIC, ERR_FORMAT, ERR_LONG, ERR_MEMORY. */
+enum err unsnappy_next(struct unsnappy *unsnappy, struct span *packed, uint8_t *buffer, size_t size,
                        size_t *len);
 /* True if the input so far ends at the end of a block. */
 bool unsnappy_is_whole(const struct unsnappy *unsnappy);

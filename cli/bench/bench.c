@@ -172,11 +172,11 @@ static bool read_numbers(given_options given, struct study *study)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const char *text = given[rows[i].option];
         uint64_t number = rows[i].usual;
-        char room[32];
+        char buffer[32];
 
         if (text != NULL && rows[i].option == OPTION_THRESHOLD) { /* 10% means 10 */
-            snprintf(room, sizeof room, "%.*s", (int)strcspn(text, "%"), text);
-            text = room;
+            snprintf(buffer, sizeof buffer, "%.*s", (int)strcspn(text, "%"), text);
+            text = buffer;
         }
         if (text != NULL && !cli_number(bench_options[rows[i].option].name, text, rows[i].least,
                                         rows[i].most, &number)) {
@@ -217,21 +217,21 @@ static bool read_part(struct span part, struct bench_plan *plan, struct text *na
         text_trim(span_make(part.at, sign == NULL ? part.len : (size_t)(sign - part.at)));
     uint64_t weight = 1;
     uint32_t kind = 0;
-    char room[64];
+    char buffer[64];
 
-    snprintf(room, sizeof room, "%.*s", (int)word.len, (const char *)word.at);
-    while (kinds[kind] != NULL && strcasecmp(room, kinds[kind]) != 0) {
+    snprintf(buffer, sizeof buffer, "%.*s", (int)word.len, (const char *)word.at);
+    while (kinds[kind] != NULL && strcasecmp(buffer, kinds[kind]) != 0) {
         kind++;
     }
     if (kinds[kind] == NULL) {
-        (void)cli_unknown("workload", room, kinds);
+        (void)cli_unknown("workload", buffer, kinds);
         return false;
     }
     if (sign != NULL &&
         (text_parse_u64(text_trim(span_make(sign + 1, part.len - (size_t)(sign + 1 - part.at))),
                         &weight) != ERR_OK ||
          weight == 0 || weight > WEIGHT_MAX)) {
-        return refuse(room, "expected a weight from 1 to 1000000, as in write=70,list=30");
+        return refuse(buffer, "expected a weight from 1 to 1000000, as in write=70,list=30");
     }
     text_format(name, sign == NULL ? "%s%s" : "%s%s=%llu", name->len == 0 ? "" : ",", kinds[kind],
                 (unsigned long long)weight);
@@ -246,7 +246,7 @@ static bool read_part(struct span part, struct bench_plan *plan, struct text *na
 
 static bool read_workload(const char *workload, struct study *study)
 {
-    static char room[WORKLOAD_BYTES];
+    static char buffer[WORKLOAD_BYTES];
     struct bench_plan *plan = &study->plan;
     uint64_t sum = 0;
     struct text name;
@@ -256,15 +256,15 @@ static bool read_workload(const char *workload, struct study *study)
                       "expected a workload: write, read, mixed, create, multi, list, lock, "
                       "watch or idle, or a mix such as write=70,list=30");
     }
-    text_init(&name, room, sizeof room);
+    text_init(&name, buffer, sizeof buffer);
     for (const char *at = workload; at != NULL; at = strchr(at, ',')) {
         at += name.len == 0 ? 0 : 1;
         if (!read_part(span_make(at, strcspn(at, ",")), plan, &name)) {
             return false;
         }
     }
-    study->workload = room;
-    if (strchr(room, ',') != NULL && (plan->weights[BENCH_IDLE] > 0 || strstr(room, "mixed"))) {
+    study->workload = buffer;
+    if (strchr(buffer, ',') != NULL && (plan->weights[BENCH_IDLE] > 0 || strstr(buffer, "mixed"))) {
         return refuse("workload", "idle and mixed cannot be part of a mix");
     }
     for (uint32_t i = 0; i < BENCH_KINDS; i++) {
@@ -440,13 +440,13 @@ struct secrets {
 
 static bool add_jaas(struct shell_keys *keys, const char *path)
 {
-    char room[4 * PATH_MAX];
+    char buffer[4 * PATH_MAX];
     struct text property;
 
-    text_init(&property, room, sizeof room);
+    text_init(&property, buffer, sizeof buffer);
     text_str(&property, "-D");
     properties_print(&property, span_text(CONFIG_JAAS_FILE_KEY), span_text(path));
-    return shell_keys_add_property(keys, room) &&
+    return shell_keys_add_property(keys, buffer) &&
            shell_keys_add_property(keys, "-Dzookeeper.sasl.clientconfig=Client");
 }
 

@@ -13,15 +13,15 @@
 static uint64_t number_in(struct span row, const char *key, uint64_t otherwise)
 {
     struct span text;
-    char room[40];
+    char buffer[40];
     char *end;
     double number;
 
-    if (!json_find(row, key, &text) || text.len == 0 || text.len >= sizeof room) {
+    if (!json_find(row, key, &text) || text.len == 0 || text.len >= sizeof buffer) {
         return otherwise;
     }
-    snprintf(room, sizeof room, "%.*s", (int)text.len, (const char *)text.at);
-    number = strtod(room, &end);
+    snprintf(buffer, sizeof buffer, "%.*s", (int)text.len, (const char *)text.at);
+    number = strtod(buffer, &end);
     return *end == '\0' && number >= 0 && number < 1e18 ? (uint64_t)(number + 0.5) : otherwise;
 }
 

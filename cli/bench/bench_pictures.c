@@ -210,13 +210,13 @@ static void put_setting(FILE *out, const struct study *study, int argc, char **a
 
     fputs("<h2>Settings and hardware</h2>\n<dl><dt>Command<dd><code>terrarium bench", out);
     for (int i = 0; i < argc; i++) {
-        char room[4096];
+        char buffer[4096];
         struct text word;
 
-        text_init(&word, room, sizeof room);
+        text_init(&word, buffer, sizeof buffer);
         text_char(&word, ' ');
         cli_shell_word(&word, argv[i]);
-        rows_put_html(out, room);
+        rows_put_html(out, buffer);
     }
     strftime(date, sizeof date, "%Y-%m-%d %H:%M UTC", gmtime_r(&now, &parts));
     fprintf(out, "</code>\n<dt>Date<dd>%s\n<dt>Terrarium<dd>commit %s\n<dt>Load generator<dd>",

@@ -186,8 +186,8 @@ static const char *conn_reason_cut(const struct blocking_socket *conn)
 
 static enum blocking_socket_result conn_read(struct blocking_socket *conn)
 {
-    uint8_t room[READ_BYTES];
-    ssize_t got = recv(conn->fd, room, sizeof room, 0);
+    uint8_t buffer[READ_BYTES];
+    ssize_t got = recv(conn->fd, buffer, sizeof buffer, 0);
 
     if (got < 0) {
         if (errno == EAGAIN || errno == EINTR) {
@@ -203,9 +203,9 @@ static enum blocking_socket_result conn_read(struct blocking_socket *conn)
         return BLOCKING_SOCKET_ENDED;
     }
     if (conn->tls != NULL) {
-        return conn_unseal(conn, span_make(room, (size_t)got));
+        return conn_unseal(conn, span_make(buffer, (size_t)got));
     }
-    bytes_raw(&conn->in, room, (size_t)got);
+    bytes_raw(&conn->in, buffer, (size_t)got);
     return conn->in.failed ? BLOCKING_SOCKET_BROKEN : BLOCKING_SOCKET_OPEN;
 }
 

@@ -247,7 +247,7 @@ bool apache_fit(const struct apache_key *key, int64_t initial, struct config_val
     return (key->syntax != APACHE_PORT || key->below != 0) && strcmp(key->key, "tickTime") != 0;
 }
 
-void apache_print(const struct apache_key *key, const struct config_value *value, char *room,
+void apache_print(const struct apache_key *key, const struct config_value *value, char *buffer,
                   size_t size)
 {
     static const char *const words[2][2] = {{"false", "true"}, {"no", "yes"}};
@@ -255,16 +255,16 @@ void apache_print(const struct apache_key *key, const struct config_value *value
 
     switch (value->type) {
     case CONFIG_NUMBER:
-        snprintf(room, size, "%" PRId64, value->number);
+        snprintf(buffer, size, "%" PRId64, value->number);
         break;
     case CONFIG_RATIO:
-        snprintf(room, size, "%f", (double)value->number / 1e6);
+        snprintf(buffer, size, "%f", (double)value->number / 1e6);
         break;
     case CONFIG_FLAG:
-        snprintf(room, size, "%s", words[yes_or_no][value->number != 0]);
+        snprintf(buffer, size, "%s", words[yes_or_no][value->number != 0]);
         break;
     case CONFIG_TEXT:
-        check_copy(room, size, value->text);
+        check_copy(buffer, size, value->text);
         break;
     }
 }

@@ -61,7 +61,7 @@ bool apache_read(const struct apache_key *key, enum apache_place place, struct s
 /* Bring a number into Terrarium's range. Returns false if Apache cannot run with it either. */
 bool apache_fit(const struct apache_key *key, int64_t initial, struct config_value *value);
 /* Print a value so that both servers read it. */
-void apache_print(const struct apache_key *key, const struct config_value *value, char *room,
+void apache_print(const struct apache_key *key, const struct config_value *value, char *buffer,
                   size_t size);
 
 #endif

@@ -10,16 +10,16 @@
 #define FINDING_MAX 9000u
 
 /* Format the location of a line: "FILE:LINE", or the command line. */
-static void check_place(const struct check *check, uint32_t line, char *room, size_t size)
+static void check_place(const struct check *check, uint32_t line, char *buffer, size_t size)
 {
     if (line > CHECK_MEMBERS_LINE) {
-        snprintf(room, size, "%s:%u", check->members_path, line - CHECK_MEMBERS_LINE);
+        snprintf(buffer, size, "%s:%u", check->members_path, line - CHECK_MEMBERS_LINE);
     } else if (check->file_lines > 0 && line > check->file_lines) {
-        snprintf(room, size, "--set (or JVMFLAGS)");
+        snprintf(buffer, size, "--set (or JVMFLAGS)");
     } else if (line > 0) {
-        snprintf(room, size, "%s:%u", check->path, line);
+        snprintf(buffer, size, "%s:%u", check->path, line);
     } else {
-        snprintf(room, size, "%s", check->path);
+        snprintf(buffer, size, "%s", check->path);
     }
 }
 
@@ -72,14 +72,14 @@ void check_warning(struct check *check, uint32_t line, const char *format, ...)
     check->warnings++;
 }
 
-void check_copy(char *room, size_t size, struct span span)
+void check_copy(char *buffer, size_t size, struct span span)
 {
     size_t len = span.len < size - 1 ? span.len : size - 1;
 
     if (len > 0) {
-        memcpy(room, span.at, len);
+        memcpy(buffer, span.at, len);
     }
-    room[len] = '\0';
+    buffer[len] = '\0';
 }
 
 static int check_report(const struct check *check)
@@ -97,11 +97,11 @@ static int check_report(const struct check *check)
     return check->errors > 0 ? CLI_VIOLATED : CLI_OK;
 }
 
-int check_run(char *text, size_t room, const struct server_source *source,
+int check_run(char *text, size_t capacity, const struct server_source *source,
               const char *const *others, uint32_t count)
 {
     char why[SERVER_JAAS_WHY];
-    bool jaas_read = server_sasl_add_jaas(text, room, why);
+    bool jaas_read = server_sasl_add_jaas(text, capacity, why);
     struct mem_heap heap;
     struct check check = {.path = source->path,
                           .file_lines = source->lines,

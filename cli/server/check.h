@@ -41,7 +41,7 @@ void check_warning(struct check *check, uint32_t line, const char *format, ...) 
  * when there is none. */
 uint32_t check_line_of(const struct check *check, const char *key);
 /* Copy `span` as a NUL-terminated string, truncated to `size` - 1 bytes. */
-void check_copy(char *room, size_t size, struct span span);
+void check_copy(char *buffer, size_t size, struct span span);
 
 /* check_text.c: the text and its keys; fills in config. */
 void check_text(struct check *check);
@@ -86,8 +86,8 @@ void check_net(struct check *check);
 void check_other(struct check *check, const char *path);
 
 /* Run all checks on `text`, which was made from `source`, and compare it with the files `others`.
- * The JAAS file is appended to `text`, which has `room` bytes. Returns an exit code. */
-int check_run(char *text, size_t room, const struct server_source *source,
+ * The JAAS file is appended to `text`, which has `capacity` bytes. Returns an exit code. */
+int check_run(char *text, size_t capacity, const struct server_source *source,
               const char *const *others, uint32_t count);
 
 #endif

@@ -60,7 +60,7 @@ static bool files_check_directory(struct check *check, uint32_t line, const char
 {
     struct stat status;
     char parent[PATH_ROOM];
-    char room[1024];
+    char buffer[1024];
 
     if (stat(path, &status) == 0) {
         if (!S_ISDIR(status.st_mode)) {
@@ -69,7 +69,7 @@ static bool files_check_directory(struct check *check, uint32_t line, const char
                         key, path);
         } else if (access(path, R_OK | W_OK | X_OK) != 0) {
             check_error(check, line, "%s: %s is not readable and writable: %s; %s", key, path,
-                        strerror(errno), owner_advice(errno, path, room, sizeof room));
+                        strerror(errno), owner_advice(errno, path, buffer, sizeof buffer));
         } else {
             files_check_space(check, line, key, path);
         }
@@ -77,7 +77,7 @@ static bool files_check_directory(struct check *check, uint32_t line, const char
     }
     if (errno != ENOENT) {
         check_error(check, line, "%s: %s: %s; %s", key, path, strerror(errno),
-                    owner_advice(errno, path, room, sizeof room));
+                    owner_advice(errno, path, buffer, sizeof buffer));
         return false;
     }
     snprintf(parent, sizeof parent, "%s", path);
@@ -88,7 +88,8 @@ static bool files_check_directory(struct check *check, uint32_t line, const char
                     key, path);
     } else if (access(parent, W_OK | X_OK) != 0) {
         check_error(check, line, "%s: %s does not exist and cannot be created: %s: %s; %s", key,
-                    path, parent, strerror(errno), owner_advice(errno, path, room, sizeof room));
+                    path, parent, strerror(errno),
+                    owner_advice(errno, path, buffer, sizeof buffer));
     }
     return false;
 }
@@ -97,7 +98,7 @@ static bool files_check_directory(struct check *check, uint32_t line, const char
 static void files_check_content(struct check *check, const char *directory)
 {
     char path[PATH_ROOM];
-    char room[1024];
+    char buffer[1024];
     DIR *stream = opendir(directory);
     struct dirent *entry;
     struct stat status;
@@ -108,7 +109,7 @@ static void files_check_content(struct check *check, const char *directory)
         if (len > 0 && (size_t)len < sizeof path && stat(path, &status) == 0 &&
             S_ISREG(status.st_mode) && access(path, R_OK | W_OK) != 0) {
             check_error(check, 0, "%s is not readable and writable: %s; %s", path, strerror(errno),
-                        owner_advice(errno, path, room, sizeof room));
+                        owner_advice(errno, path, buffer, sizeof buffer));
         }
     }
     if (stream != NULL) {
@@ -173,7 +174,7 @@ static void files_check_place(struct check *check, const char *key, struct span 
 }
 
 /* Find the first file in `directory` whose name begins with `prefix`; its name goes to `name`. */
-static bool files_find(const char *directory, const char *prefix, char *name, size_t room)
+static bool files_find(const char *directory, const char *prefix, char *name, size_t capacity)
 {
     DIR *stream = opendir(directory);
     struct dirent *entry;
@@ -182,7 +183,7 @@ static bool files_find(const char *directory, const char *prefix, char *name, si
     while (!found && stream != NULL && (entry = readdir(stream)) != NULL) {
         found = strncmp(entry->d_name, prefix, strlen(prefix)) == 0;
         if (found) {
-            snprintf(name, room, "%s", entry->d_name);
+            snprintf(name, capacity, "%s", entry->d_name);
         }
     }
     if (stream != NULL) {
@@ -223,13 +224,13 @@ static void files_check_mixture(struct check *check)
 /* ---- myid ---- */
 
 /* "1, 2, 3" */
-static void files_list_ids(const struct membership *membership, char *room, size_t size)
+static void files_list_ids(const struct membership *membership, char *buffer, size_t size)
 {
     size_t len = 0;
 
-    room[0] = '\0';
+    buffer[0] = '\0';
     for (uint32_t i = 0; i < membership->count && len + 24 < size; i++) {
-        len += (size_t)snprintf(room + len, size - len, "%s%" PRId64, i > 0 ? ", " : "",
+        len += (size_t)snprintf(buffer + len, size - len, "%s%" PRId64, i > 0 ? ", " : "",
                                 membership->members[i].sid);
     }
 }
@@ -239,7 +240,7 @@ static void files_check_id(struct check *check)
     char path[PATH_ROOM];
     char text[64];
     char ids[512];
-    char room[1024];
+    char buffer[1024];
     struct config *config = &check->config;
     struct config_error error;
 
@@ -255,7 +256,7 @@ static void files_check_id(struct check *check)
                         path, ids);
         } else {
             check_error(check, 0, "%s cannot be read: %s; %s", path, strerror(errno),
-                        owner_advice(errno, path, room, sizeof room));
+                        owner_advice(errno, path, buffer, sizeof buffer));
         }
         return;
     }

@@ -114,7 +114,7 @@ static void text_parse(struct check *check)
 
 /* The most similar name of the list `name_of`, with `prefix` before it; "" when none is similar. */
 static void text_nearest_of(struct span key, const char *(*name_of)(uint32_t index),
-                            const char *prefix, char *room, size_t size)
+                            const char *prefix, char *buffer, size_t size)
 {
     struct nearest near;
     const char *name;
@@ -123,10 +123,10 @@ static void text_nearest_of(struct span key, const char *(*name_of)(uint32_t ind
     for (uint32_t i = 0; (name = name_of(i)) != NULL; i++) {
         nearest_try(&near, name);
     }
-    room[0] = '\0';
+    buffer[0] = '\0';
     /* A wrong suggestion is harmful, so allow only a typo or two. */
     if (nearest_found(&near) && near.distance <= 1 + key.len / 6) {
-        snprintf(room, size, "%s%.*s", prefix, (int)near.best.len, (const char *)near.best.at);
+        snprintf(buffer, size, "%s%.*s", prefix, (int)near.best.len, (const char *)near.best.at);
     }
 }
 
@@ -157,7 +157,7 @@ static const char *text_meant_of(struct span key, const char *(*name_of)(uint32_
 }
 
 /* The key that was meant; "" when none is similar. */
-static void text_nearest(struct span key, char *room, size_t size)
+static void text_nearest(struct span key, char *buffer, size_t size)
 {
     static const char *const prefixes[] = {"ssl.quorum.", "ssl."};
     /* Headings in Apache's manual that look like keys, and names from older versions, each with the
@@ -173,7 +173,7 @@ static void text_nearest(struct span key, char *room, size_t size)
     }
     for (size_t i = 0; i < sizeof(heads) / sizeof(heads[0]); i++) {
         if (span_is(key, heads[i][0])) {
-            snprintf(room, size, "%s", heads[i][1]);
+            snprintf(buffer, size, "%s", heads[i][1]);
             return;
         }
     }
@@ -184,19 +184,19 @@ static void text_nearest(struct span key, char *room, size_t size)
             key = span_make(key.at + len, key.len - len);
             meant = text_meant_of(key, config_tls_key_name);
             if (meant != NULL) {
-                snprintf(room, size, "%s%s", prefixes[i], meant);
+                snprintf(buffer, size, "%s%s", prefixes[i], meant);
             } else {
-                text_nearest_of(key, config_tls_key_name, prefixes[i], room, size);
+                text_nearest_of(key, config_tls_key_name, prefixes[i], buffer, size);
             }
             return;
         }
     }
     meant = text_meant_of(key, config_key_name);
     if (meant != NULL) {
-        snprintf(room, size, "%s", meant);
+        snprintf(buffer, size, "%s", meant);
         return;
     }
-    text_nearest_of(key, config_key_name, "", room, size);
+    text_nearest_of(key, config_key_name, "", buffer, size);
 }
 
 /* Does `name` look like an environment variable, such as JVMFLAGS or ZK_SERVER_HEAP? */

@@ -45,15 +45,15 @@ enum server_option {
 };
 
 /* Append `terrarium.fact.NAME=VALUE`, for `envi` and the version (docs/operate/admin.md). */
-static void server_add_fact(char *text, size_t room, const char *name, const char *value)
+static void server_add_fact(char *text, size_t capacity, const char *name, const char *value)
 {
     char key[64];
 
     snprintf(key, sizeof key, "terrarium.fact.%s", name);
-    (void)server_text_add(text, room, key, value);
+    (void)server_text_add(text, capacity, key, value);
 }
 
-static void server_add_facts(char *text, size_t room)
+static void server_add_facts(char *text, size_t capacity)
 {
     struct utsname system;
     struct rlimit files;
@@ -62,28 +62,28 @@ static void server_add_facts(char *text, size_t room)
     char memory[24];
 
     snprintf(memory, sizeof memory, "%llu", (unsigned long long)memory_allowed(""));
-    server_add_fact(text, room, "memory", memory);
+    server_add_fact(text, capacity, "memory", memory);
     if (uname(&system) == 0) {
-        server_add_fact(text, room, "host.name", system.nodename);
-        server_add_fact(text, room, "os.name", system.sysname);
-        server_add_fact(text, room, "os.arch", system.machine);
-        server_add_fact(text, room, "os.version", system.release);
+        server_add_fact(text, capacity, "host.name", system.nodename);
+        server_add_fact(text, capacity, "os.name", system.sysname);
+        server_add_fact(text, capacity, "os.arch", system.machine);
+        server_add_fact(text, capacity, "os.version", system.release);
     }
     if (user != NULL) {
-        server_add_fact(text, room, "user.name", user->pw_name);
-        server_add_fact(text, room, "user.home", user->pw_dir);
+        server_add_fact(text, capacity, "user.name", user->pw_name);
+        server_add_fact(text, capacity, "user.home", user->pw_dir);
     }
     if (getrlimit(RLIMIT_NOFILE, &files) == 0) { /* the driver raises the limit to this */
         char limit[24];
 
         snprintf(limit, sizeof limit, "%llu", (unsigned long long)files.rlim_max);
-        server_add_fact(text, room, "files", limit);
+        server_add_fact(text, capacity, "files", limit);
     }
     if (getcwd(directory, sizeof directory) != NULL) {
-        server_add_fact(text, room, "user.dir", directory);
+        server_add_fact(text, capacity, "user.dir", directory);
     }
-    server_add_fact(text, room, "revision", BUILT_COMMIT);
-    server_add_fact(text, room, "date", BUILT_DATE);
+    server_add_fact(text, capacity, "revision", BUILT_COMMIT);
+    server_add_fact(text, capacity, "date", BUILT_DATE);
 }
 
 /* The configuration file, which a server may rewrite, and the dynamic configuration file. */
@@ -96,7 +96,8 @@ struct server_files {
 };
 
 /* Append `terrarium.configFile` to the text, and find the paths for the driver. */
-static bool server_find_files(const char *path, char *text, size_t room, struct server_files *files)
+static bool server_find_files(const char *path, char *text, size_t capacity,
+                              struct server_files *files)
 {
     char *slash;
 
@@ -108,7 +109,7 @@ static bool server_find_files(const char *path, char *text, size_t room, struct 
     memcpy(files->directory, files->config, sizeof files->directory);
     slash = strrchr(files->directory, '/');
     slash[slash == files->directory ? 1 : 0] = '\0';
-    if (!server_text_add(text, room, "terrarium.configFile", files->config)) {
+    if (!server_text_add(text, capacity, "terrarium.configFile", files->config)) {
         cli_error(path, "the path is too long or is not valid UTF-8");
         return false;
     }
@@ -134,10 +135,10 @@ static void server_use_files(struct live_options *options, struct server_files *
 
 static void server_complain(const char *what, const char *why, const char *advice)
 {
-    char room[SERVER_JAAS_WHY + 512];
+    char buffer[SERVER_JAAS_WHY + 512];
 
-    snprintf(room, sizeof room, "%s; %s", why, advice);
-    cli_error(what, room);
+    snprintf(buffer, sizeof buffer, "%s; %s", why, advice);
+    cli_error(what, buffer);
 }
 
 /* Set how the ports are bound, and the advice to print if that fails. */
@@ -184,7 +185,7 @@ static void server_set_ports(struct live_options *options, const struct config *
 }
 
 /* Read the id from dataDir/myid into `config`, and append it to the configuration text. */
-static bool server_add_id(struct config *config, char *text, size_t room)
+static bool server_add_id(struct config *config, char *text, size_t capacity)
 {
     char path[1024];
     char why[256];
@@ -208,7 +209,7 @@ static bool server_add_id(struct config *config, char *text, size_t room)
                         "it must contain only the N of this server's line server.N=...");
         return false;
     }
-    snprintf(text + len, room - len, "\nmyid=%s\n", id);
+    snprintf(text + len, capacity - len, "\nmyid=%s\n", id);
     config->own_id = strtoll(id, NULL, 10);
     if (config->has_membership && membership_find(&config->membership, config->own_id) == NULL) {
         snprintf(why, sizeof why,
@@ -368,7 +369,8 @@ static int server_start(char *text, const struct config *config, struct server_f
     return server_live(&options, config, log, files);
 }
 
-static int server_run(char *text, size_t room, struct server_files *files, struct server_log *log)
+static int server_run(char *text, size_t capacity, struct server_files *files,
+                      struct server_log *log)
 {
     struct mem_heap heap;
     struct config config;
@@ -379,8 +381,8 @@ static int server_run(char *text, size_t room, struct server_files *files, struc
 
     /* Append the facts before other generated settings: they mark the end of the operator's
      * settings (own_text in protocol/admin/admin_commands.c). */
-    server_add_facts(text, room);
-    if (!server_sasl_add_jaas(text, room, why)) {
+    server_add_facts(text, capacity);
+    if (!server_sasl_add_jaas(text, capacity, why)) {
         cli_error(CONFIG_JAAS_FILE_KEY, why);
         return CLI_USAGE;
     }
@@ -395,7 +397,7 @@ static int server_run(char *text, size_t room, struct server_files *files, struc
                         "run `terrarium server --check CONFIG` to list all errors");
         return CLI_USAGE;
     }
-    if (server_finds_data(&config) && server_add_id(&config, text, room) &&
+    if (server_finds_data(&config) && server_add_id(&config, text, capacity) &&
         server_read_members(&config)) {
         code = server_start(text, &config, files, log);
     }

@@ -90,7 +90,7 @@ static const char *away_subject(uint64_t why)
     return why == AWAY_LOGIN ? "the SASL login of " : "";
 }
 
-const char *server_away_text(const struct effect *trace, char *room, size_t size)
+const char *server_away_text(const struct effect *trace, char *buffer, size_t size)
 {
     const char *who = (const char *)trace->bytes.at;
     const char *blank = trace->bytes.len > 0 ? memchr(who, ' ', trace->bytes.len) : NULL;
@@ -112,7 +112,7 @@ const char *server_away_text(const struct effect *trace, char *room, size_t size
         snprintf(suppressed, sizeof suppressed, " (%" PRIu64 " more since the last such line)",
                  trace->c);
     }
-    snprintf(room, size, "rejected %sclient %.*s: %s%s%s%.*s%s%s", away_subject(trace->a), host,
+    snprintf(buffer, size, "rejected %sclient %.*s: %s%s%s%.*s%s%s", away_subject(trace->a), host,
              who, line->before, number, line->after, word, blank == NULL ? "" : blank + 1,
              line->advice, suppressed);
     return line->level;

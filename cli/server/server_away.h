@@ -5,6 +5,6 @@
 #include "base/step.h"
 
 /* Format the line for a TRACE_TURNED_AWAY, and return its log level. */
-const char *server_away_text(const struct effect *trace, char *room, size_t size);
+const char *server_away_text(const struct effect *trace, char *buffer, size_t size);
 
 #endif

@@ -28,13 +28,13 @@ static void debug_put_number(struct text *text, const char *name, uint64_t value
     }
 }
 
-void server_debug_text(const struct effect *trace, char *room, size_t size)
+void server_debug_text(const struct effect *trace, char *buffer, size_t size)
 {
     const uint64_t values[] = {trace->a, trace->b, trace->c};
     struct text text;
 
     ENSURE(trace->id > TRACE_NONE && trace->id < TRACE_COUNT);
-    text_init(&text, room, size);
+    text_init(&text, buffer, size);
     text_str(&text, debug_events[trace->id].word);
     for (size_t i = 0; i < 3; i++) {
         debug_put_number(&text, debug_events[trace->id].numbers[i], values[i]);

@@ -5,6 +5,6 @@
 #include "base/step.h"
 
 /* Format an event as its word and its fields from protocol/trace.h, truncated to `size` bytes. */
-void server_debug_text(const struct effect *trace, char *room, size_t size);
+void server_debug_text(const struct effect *trace, char *buffer, size_t size);
 
 #endif

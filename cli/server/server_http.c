@@ -3,18 +3,18 @@
 #include <stdio.h>
 #include <string.h>
 
-static void server_copy(char *to, size_t room, struct span from)
+static void server_copy(char *to, size_t capacity, struct span from)
 {
-    snprintf(to, room, "%.*s", (int)from.len, (const char *)from.at);
+    snprintf(to, capacity, "%.*s", (int)from.len, (const char *)from.at);
 }
 
 /* Java accepts an IPv6 address in brackets; getaddrinfo does not. */
-static void server_copy_host(char *to, size_t room, struct span host)
+static void server_copy_host(char *to, size_t capacity, struct span host)
 {
     if (host.len > 2 && host.at[0] == '[' && host.at[host.len - 1] == ']') {
         host = span_make(host.at + 1, host.len - 2);
     }
-    server_copy(to, room, host);
+    server_copy(to, capacity, host);
 }
 
 /* Apache has its Prometheus exporter in a class of its own; any other name means none. */

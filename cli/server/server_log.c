@@ -70,27 +70,27 @@ void server_log_reopen(void *context)
 }
 
 /* The priority prefix of syslog, as the journal expects it on standard error. */
-static int server_priority(char room[SERVER_LOG_STAMP], const char *level)
+static int server_priority(char buffer[SERVER_LOG_STAMP], const char *level)
 {
     static const int numbers[CONFIG_LOG_UNKNOWN + 1] = {7, 6, 4, 3, 6};
 
-    return snprintf(room, SERVER_LOG_STAMP, "<%d>",
+    return snprintf(buffer, SERVER_LOG_STAMP, "<%d>",
                     numbers[config_find_log_level(span_text(level))]);
 }
 
-int server_log_stamp(const struct server_log *log, char room[SERVER_LOG_STAMP], const char *level)
+int server_log_stamp(const struct server_log *log, char buffer[SERVER_LOG_STAMP], const char *level)
 {
     struct timespec now;
     struct tm parts;
     char date[64];
 
     if (log->journal) {
-        return server_priority(room, level);
+        return server_priority(buffer, level);
     }
     clock_gettime(CLOCK_REALTIME, &now);
     localtime_r(&now.tv_sec, &parts);
     strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S", &parts);
-    return snprintf(room, SERVER_LOG_STAMP, "%s,%03ld %-5s ", date, now.tv_nsec / 1000000, level);
+    return snprintf(buffer, SERVER_LOG_STAMP, "%s,%03ld %-5s ", date, now.tv_nsec / 1000000, level);
 }
 
 /* Each line is a single write, so that lines of several processes do not mix in one file. */
@@ -190,7 +190,7 @@ static void server_log_awaited(struct server_log *log)
 void server_log_line(void *context, const char *level, struct span text)
 {
     struct server_log *log = context;
-    char room[64];
+    char buffer[64];
 
     if (server_keep_awaited(log, text) || config_find_log_level(span_text(level)) < log->level) {
         return;
@@ -200,9 +200,9 @@ void server_log_line(void *context, const char *level, struct span text)
         return;
     }
     if (log->repeats > 0) {
-        snprintf(room, sizeof room, "last message repeated %" PRIu32 " times", log->repeats);
+        snprintf(buffer, sizeof buffer, "last message repeated %" PRIu32 " times", log->repeats);
         log->repeats = 0;
-        server_write(log, log->level <= CONFIG_LOG_INFO ? "INFO" : "WARN", span_text(room));
+        server_write(log, log->level <= CONFIG_LOG_INFO ? "INFO" : "WARN", span_text(buffer));
     }
     server_write(log, level, text);
 }
@@ -216,72 +216,72 @@ static const char *server_role_name(uint64_t role)
 }
 
 /* ", epoch 3"; empty if there is no epoch, as for a standalone server. */
-static const char *server_epoch(uint64_t epoch, char room[32])
+static const char *server_epoch(uint64_t epoch, char buffer[32])
 {
-    room[0] = '\0';
+    buffer[0] = '\0';
     if ((int64_t)epoch >= 0) {
-        snprintf(room, 32, ", epoch %" PRIu64, epoch);
+        snprintf(buffer, 32, ", epoch %" PRIu64, epoch);
     }
-    return room;
+    return buffer;
 }
 
 #define SERVER_PAUSE_S 60
 
 /* Report the recovery. Warn if there is no snapshot and no txn, and db.autocreate=false keeps the
  * server from starting empty. */
-static const char *server_recovered_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+static const char *server_recovered_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
 {
     char epoch[32];
 
     if (trace->a == 0 && trace->b == UINT64_MAX) {
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "there is no data, and db.autocreate=false: this server cannot vote until it has "
                  "synced from a leader. For a new ensemble, create an empty file \"initialize\" in "
                  "every dataDir and restart");
         return "WARN";
     }
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "loaded the data up to zxid 0x%" PRIx64 ", starting from snapshot 0x%" PRIx64 "%s",
              trace->a, trace->b, server_epoch(trace->c, epoch));
     return "INFO";
 }
 
 /* Format the trace event and return its log level; NULL if the event is only for checkers. */
-static const char *server_trace_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+static const char *server_trace_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
 {
     const char *level = "INFO";
     char epoch[32];
 
     switch (trace->id) {
     case TRACE_RECOVERED:
-        return server_recovered_text(trace, room);
+        return server_recovered_text(trace, buffer);
     case TRACE_ROLE:
-        snprintf(room, SERVER_TRACE_MAX, "server state is now %s%s", server_role_name(trace->a),
+        snprintf(buffer, SERVER_TRACE_MAX, "server state is now %s%s", server_role_name(trace->a),
                  server_epoch(trace->b, epoch));
         break;
     case TRACE_ELECTED:
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "server %" PRId64 " was elected leader in round %" PRIu64 ": %.*s",
                  (int64_t)trace->a, trace->b, (int)trace->bytes.len, (const char *)trace->bytes.at);
         break;
     case TRACE_ESTABLISHED:
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "this server leads epoch %" PRIu64 " with %" PRIu64 " synchronised learners",
                  trace->a, trace->c);
         break;
     case TRACE_SERVING:
-        snprintf(room, SERVER_TRACE_MAX, "serving clients as %s%s, zxid 0x%" PRIx64,
+        snprintf(buffer, SERVER_TRACE_MAX, "serving clients as %s%s, zxid 0x%" PRIx64,
                  server_role_name(trace->a), server_epoch(trace->b, epoch), trace->c);
         break;
     case TRACE_RETIRED:
-        snprintf(room, SERVER_TRACE_MAX, "this server stops %s: %.*s (reason: %s)%s",
+        snprintf(buffer, SERVER_TRACE_MAX, "this server stops %s: %.*s (reason: %s)%s",
                  server_role_name(trace->a), (int)trace->bytes.len, (const char *)trace->bytes.at,
                  reason_code(reason_of(trace->bytes)),
                  reason_of(trace->bytes) == REASON_LEADER_EPOCH_LOWER ? SERVER_EPOCH_ADVICE : "");
         level = "WARN";
         break;
     case TRACE_SYNC_CHOICE:
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "synchronising server %" PRId64 " with %s from zxid 0x%" PRIx64, (int64_t)trace->a,
                  trace->b == SYNC_DIFF    ? "DIFF"
                  : trace->b == SYNC_TRUNC ? "TRUNC"
@@ -289,26 +289,26 @@ static const char *server_trace_text(const struct effect *trace, char room[SERVE
                  trace->c);
         break;
     case TRACE_SNAPSHOT:
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "wrote a snapshot at zxid 0x%" PRIx64 ", %" PRIu64 " bytes", trace->a, trace->b);
         break;
     case TRACE_PEER_REFUSED:
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "closed the connection to server %" PRId64 ": %.*s (reason: %s)",
                  (int64_t)trace->a, (int)trace->bytes.len, (const char *)trace->bytes.at,
                  reason_code(reason_of(trace->bytes)));
         level = "WARN";
         break;
     case TRACE_CONFIG:
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "ensemble members in configuration version 0x%" PRIx64 ": %.*s", trace->a,
                  (int)trace->bytes.len, (const char *)trace->bytes.at);
         break;
     case TRACE_SESSION_EXPIRED:
-        snprintf(room, SERVER_TRACE_MAX, "session 0x%" PRIx64 " expired", trace->a);
+        snprintf(buffer, SERVER_TRACE_MAX, "session 0x%" PRIx64 " expired", trace->a);
         break;
     case TRACE_CLIENTS_KEPT:
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "kept %" PRIu64 " clients connected for %" PRIu64 " ms without a leader; %" PRIu64
                  " clients had to reconnect",
                  trace->a, trace->c, trace->b);
@@ -337,14 +337,14 @@ static bool server_may_log(struct server_pause *pause, uint32_t *suppressed)
 
 /* There may be a mismatch with every transaction, so limit the lines. */
 static bool server_digest_text(struct server_log *log, const struct effect *trace,
-                               char room[SERVER_TRACE_MAX])
+                               char buffer[SERVER_TRACE_MAX])
 {
     uint32_t suppressed;
 
     if (!server_may_log(&log->digest, &suppressed)) {
         return false;
     }
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "digest mismatch at zxid 0x%" PRIx64 ": expected 0x%" PRIx64
              ", but this server's tree has 0x%" PRIx64
              " (%u more since the last such line). This server's data may differ from that of the "
@@ -356,7 +356,7 @@ static bool server_digest_text(struct server_log *log, const struct effect *trac
 
 /* Many misconfigured clients may reconnect all the time, so limit the lines. */
 static bool server_ensemble_text(struct server_log *log, const struct effect *trace,
-                                 char room[SERVER_TRACE_MAX])
+                                 char buffer[SERVER_TRACE_MAX])
 {
     char name[100];
     struct text text;
@@ -367,7 +367,7 @@ static bool server_ensemble_text(struct server_log *log, const struct effect *tr
     }
     text_init(&text, name, sizeof name);
     text_quoted(&text, trace->bytes); /* untrusted text */
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "closed the connection of session 0x%" PRIx64
              ": it expects the ensemble \"%s\", which is not in ensembleAuthName (%u more since "
              "the last such line)",
@@ -377,7 +377,7 @@ static bool server_ensemble_text(struct server_log *log, const struct effect *tr
 
 /* Every write beyond a limit causes a trace event, so limit the lines. */
 static bool server_quota_text(struct server_log *log, const struct effect *trace,
-                              char room[SERVER_TRACE_MAX])
+                              char buffer[SERVER_TRACE_MAX])
 {
     char path[4096];
     struct text text;
@@ -388,7 +388,7 @@ static bool server_quota_text(struct server_log *log, const struct effect *trace
     }
     text_init(&text, path, sizeof path);
     text_quoted(&text, trace->bytes);
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "quota of %s exceeded: %" PRId64 " %s, the limit is %" PRId64
              "%s (%u more since the last such line)",
              path, (int64_t)trace->a, (trace->c & QUOTA_TRACE_BYTES) != 0 ? "bytes" : "nodes",
@@ -398,10 +398,10 @@ static bool server_quota_text(struct server_log *log, const struct effect *trace
 }
 
 /* Data was replaced, or soon will be, and there may be no other copy. */
-static const char *server_replaced_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+static const char *server_replaced_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
 {
     if (trace->id == TRACE_OVERWRITES && trace->bytes.len > 0) {
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "the history of server %" PRId64 " up to zxid 0x%" PRIx64
                  " is about to be replaced by that of this ensemble, which ends at zxid 0x%" PRIx64
                  ". The last commit that this server knows of is zxid %.*s. The leader sent no "
@@ -413,7 +413,7 @@ static const char *server_replaced_text(const struct effect *trace, char room[SE
         return "WARN";
     }
     if (trace->id == TRACE_OVERWRITES) {
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "the history of server %" PRId64 " up to zxid 0x%" PRIx64
                  " is about to be replaced by that of this ensemble, which ends at zxid 0x%" PRIx64
                  " and may not contain it. To keep that server's data instead, run `terrarium "
@@ -421,7 +421,7 @@ static const char *server_replaced_text(const struct effect *trace, char room[SE
                  (int64_t)trace->a, trace->b, trace->c);
         return "WARN";
     }
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "version-2/replaced-%" PRIu64
              ".* holds this server's previous data up to zxid 0x%" PRIx64 " (%" PRIu64
              " bytes), which was replaced. The server never deletes these files. Run `terrarium "
@@ -432,14 +432,14 @@ static const char *server_replaced_text(const struct effect *trace, char room[SE
 
 /* The conflict is noticed again and again, so limit the lines. */
 static bool server_same_id_text(struct server_log *log, const struct effect *trace,
-                                char room[SERVER_TRACE_MAX])
+                                char buffer[SERVER_TRACE_MAX])
 {
     uint32_t suppressed;
 
     if (!server_may_log(&log->same_id, &suppressed)) {
         return false;
     }
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "two servers claim to be server %" PRId64
              ", from %.*s (%u more since the last such line). Unless one of them has been "
              "permanently removed, one has a wrong myid file, for example because its machine was "
@@ -449,19 +449,19 @@ static bool server_same_id_text(struct server_log *log, const struct effect *tra
 }
 
 /* The address can come from the peer's opening message, so it is untrusted text. */
-static const char *server_silent_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+static const char *server_silent_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
 {
     char address[1100];
     struct text text;
 
     if (trace->c == 0) {
-        snprintf(room, SERVER_TRACE_MAX, "server %" PRId64 " responds on its election port again",
+        snprintf(buffer, SERVER_TRACE_MAX, "server %" PRId64 " responds on its election port again",
                  (int64_t)trace->a);
         return "INFO";
     }
     text_init(&text, address, sizeof address);
     text_quoted(&text, trace->bytes);
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "server %" PRId64 " has not responded for %" PRIu64
              " s, although its election port %s accepts connections (%" PRIu64
              " so far). If a proxy, a sidecar or a published container port accepts them, check "
@@ -472,14 +472,14 @@ static const char *server_silent_text(const struct effect *trace, char room[SERV
 }
 
 /* A learner's id is only its own claim, so the line has its address, too. */
-static const char *server_faulty_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+static const char *server_faulty_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
 {
     enum reason reason = reason_of(trace->bytes);
     struct span sentence = reason_text(reason);
     size_t from = sentence.len + 2 < trace->bytes.len ? sentence.len + 2 : trace->bytes.len;
     int len = (int)(trace->bytes.len - from);
 
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "%s%.*s%sserver %" PRId64 " has violated the protocol on %" PRIu64
              " connections: %.*s (reason: %s). Backing off from it for %" PRIu64
              " ms. That server is faulty, or the network alters its packets; stop it and check its "
@@ -490,9 +490,10 @@ static const char *server_faulty_text(const struct effect *trace, char room[SERV
     return "ERROR";
 }
 
-static const char *server_unconfirmed_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+static const char *server_unconfirmed_text(const struct effect *trace,
+                                           char buffer[SERVER_TRACE_MAX])
 {
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "closed the connection of session 0x%" PRIx64 " (timeout %" PRIu64
              " ms): no quorum confirmed its heartbeats in time, so it may expire. Check the"
              " network between the servers. Connections closed for this reason since the last"
@@ -501,13 +502,13 @@ static const char *server_unconfirmed_text(const struct effect *trace, char room
     return "WARN";
 }
 
-static const char *server_lag_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+static const char *server_lag_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
 {
     if (trace->b == 0) {
-        snprintf(room, SERVER_TRACE_MAX, "server %" PRId64 " has caught up", (int64_t)trace->a);
+        snprintf(buffer, SERVER_TRACE_MAX, "server %" PRId64 " has caught up", (int64_t)trace->a);
         return "INFO";
     }
-    snprintf(room, SERVER_TRACE_MAX,
+    snprintf(buffer, SERVER_TRACE_MAX,
              "server %" PRId64 " is %" PRIu64 ".%" PRIu64 " s and %" PRIu64
              " transactions behind, so its clients get reads and watch events that much late. "
              "Check its disk and the network to it, or lower the rate of writes",
@@ -515,15 +516,15 @@ static const char *server_lag_text(const struct effect *trace, char room[SERVER_
     return "WARN";
 }
 
-static const char *server_stale_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+static const char *server_stale_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
 {
     if (trace->a == 0) {
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "accepting clients again, because the data is only %" PRIu64 " ms old", trace->b);
         return "INFO";
     }
     snprintf(
-        room, SERVER_TRACE_MAX,
+        buffer, SERVER_TRACE_MAX,
         "disconnecting all clients, because the log disk is slower than the writes and the "
         "data is %" PRIu64 " ms old (syncLimit). The server continues to replicate, and "
         "accepts clients again below half of that age. Check the disk of dataLogDir, or lower the "
@@ -533,26 +534,26 @@ static const char *server_stale_text(const struct effect *trace, char room[SERVE
 }
 
 static const char *server_login_text(struct server_log *log, const struct effect *trace,
-                                     char room[SERVER_TRACE_MAX])
+                                     char buffer[SERVER_TRACE_MAX])
 {
     uint32_t suppressed;
 
     return server_may_log(&log->login, &suppressed)
-               ? server_sasl_login_text(trace, suppressed, room, SERVER_TRACE_MAX)
+               ? server_sasl_login_text(trace, suppressed, buffer, SERVER_TRACE_MAX)
                : NULL;
 }
 
-static const char *server_disk_text(const struct effect *trace, char room[SERVER_TRACE_MAX])
+static const char *server_disk_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
 {
     if (trace->b != 0) {
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "disk: the removal of old files has failed at %.*s: %s. The server continues, and "
                  "will try again. If this repeats, correct the cause before the disk fills up",
                  (int)trace->bytes.len, (const char *)trace->bytes.at,
                  err_text((enum err)trace->a));
         return "WARN";
     }
-    snprintf(room, SERVER_TRACE_MAX, "disk: %.*s%s%s", (int)trace->bytes.len,
+    snprintf(buffer, SERVER_TRACE_MAX, "disk: %.*s%s%s", (int)trace->bytes.len,
              (const char *)trace->bytes.at, trace->a == ERR_REFUSED ? "" : ": ",
              trace->a == ERR_REFUSED ? "" : err_text((enum err)trace->a));
     return "ERROR";
@@ -560,20 +561,20 @@ static const char *server_disk_text(const struct effect *trace, char room[SERVER
 
 /* The same for trace events about problems with the data or its disk. */
 static const char *server_fault_text(struct server_log *log, const struct effect *trace,
-                                     char room[SERVER_TRACE_MAX])
+                                     char buffer[SERVER_TRACE_MAX])
 {
     switch (trace->id) {
     case TRACE_DISK_ERROR:
-        return server_disk_text(trace, room);
+        return server_disk_text(trace, buffer);
     case TRACE_DIGEST_MISMATCH:
-        return server_digest_text(log, trace, room) ? "ERROR" : NULL;
+        return server_digest_text(log, trace, buffer) ? "ERROR" : NULL;
     case TRACE_QUOTA_EXCEEDED:
-        return server_quota_text(log, trace, room) ? "WARN" : NULL;
+        return server_quota_text(log, trace, buffer) ? "WARN" : NULL;
     case TRACE_WRONG_ENSEMBLE:
-        return server_ensemble_text(log, trace, room) ? "WARN" : NULL;
+        return server_ensemble_text(log, trace, buffer) ? "WARN" : NULL;
     case TRACE_WAS_MEMBER:
         snprintf(
-            room, SERVER_TRACE_MAX,
+            buffer, SERVER_TRACE_MAX,
             "this standalone server is starting on the data directory of an ensemble member "
             "(version-2/currentEpoch exists). If the other members form a quorum again without "
             "it, the ensemble discards the writes that it accepts now; it then keeps them only "
@@ -582,34 +583,34 @@ static const char *server_fault_text(struct server_log *log, const struct effect
         return "WARN";
     case TRACE_SET_ASIDE:
     case TRACE_OVERWRITES:
-        return server_replaced_text(trace, room);
+        return server_replaced_text(trace, buffer);
     case TRACE_SAME_ID:
-        return server_same_id_text(log, trace, room) ? "ERROR" : NULL;
+        return server_same_id_text(log, trace, buffer) ? "ERROR" : NULL;
     case TRACE_PEER_SILENT:
-        return server_silent_text(trace, room);
+        return server_silent_text(trace, buffer);
     case TRACE_STALE:
-        return server_stale_text(trace, room);
+        return server_stale_text(trace, buffer);
     case TRACE_DISCARDS:
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "discarding the unacknowledged proposals after zxid 0x%" PRIx64
                  " and requesting a snapshot, because the log disk would need %" PRIu64
                  " ms to write them. Check the disk of dataLogDir",
                  trace->a, trace->b);
         return "WARN";
     case TRACE_LAGS:
-        return server_lag_text(trace, room);
+        return server_lag_text(trace, buffer);
     case TRACE_PEER_FAULTY:
-        return server_faulty_text(trace, room);
+        return server_faulty_text(trace, buffer);
     case TRACE_PEER_LOGIN:
-        return server_peer_login_text(trace, room, SERVER_TRACE_MAX);
+        return server_peer_login_text(trace, buffer, SERVER_TRACE_MAX);
     case TRACE_LOGGED_IN:
-        return server_login_text(log, trace, room);
+        return server_login_text(log, trace, buffer);
     case TRACE_SASL_ACLS:
-        return server_sasl_acls_text(trace, room, SERVER_TRACE_MAX);
+        return server_sasl_acls_text(trace, buffer, SERVER_TRACE_MAX);
     case TRACE_UNCONFIRMED:
-        return server_unconfirmed_text(trace, room);
+        return server_unconfirmed_text(trace, buffer);
     case TRACE_CLIENT_CUT:
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "closed the connection of session 0x%" PRIx64 ", which left %" PRIu64
                  " bytes unread or incomplete: %.*s (%" PRIu64
                  " such connections since the last such line)",
@@ -617,10 +618,10 @@ static const char *server_fault_text(struct server_log *log, const struct effect
                  trace->c);
         return "WARN";
     case TRACE_TURNED_AWAY:
-        return server_away_text(trace, room, SERVER_TRACE_MAX);
+        return server_away_text(trace, buffer, SERVER_TRACE_MAX);
     case TRACE_SLOW_SYNC:
         if (trace->c > trace->a / 2) {
-            snprintf(room, SERVER_TRACE_MAX,
+            snprintf(buffer, SERVER_TRACE_MAX,
                      "server: a write to %.*s waited %" PRIu64
                      " ms for the event loop, and only %" PRIu64
                      " ms for the disk. The event loop was busy or got no CPU time: check the "
@@ -629,7 +630,7 @@ static const char *server_fault_text(struct server_log *log, const struct effect
                      trace->a - trace->c);
             return "WARN";
         }
-        snprintf(room, SERVER_TRACE_MAX,
+        snprintf(buffer, SERVER_TRACE_MAX,
                  "disk: writing and syncing %.*s took %" PRIu64
                  " ms. All writes wait for this fsync, and sessions may expire meanwhile. Put "
                  "dataLogDir on a dedicated disk, or remove other load from this disk",
@@ -651,7 +652,7 @@ static bool server_is_repeated(struct server_log *log, const struct effect *trac
 
 void server_log_trace(void *context, const struct effect *trace)
 {
-    char room[SERVER_TRACE_MAX];
+    char buffer[SERVER_TRACE_MAX];
     const char *level;
     bool ready;
 
@@ -659,13 +660,13 @@ void server_log_trace(void *context, const struct effect *trace)
         server_audit_trace(context, trace);
         return;
     }
-    level = server_trace_text(trace, room);
+    level = server_trace_text(trace, buffer);
     if (level == NULL) {
-        level = server_fault_text(context, trace, room);
+        level = server_fault_text(context, trace, buffer);
     }
     if (level == NULL && ((struct server_log *)context)->level == CONFIG_LOG_DEBUG) {
-        server_debug_text(trace, room, sizeof room);
-        server_log_line(context, "DEBUG", span_text(room));
+        server_debug_text(trace, buffer, sizeof buffer);
+        server_log_line(context, "DEBUG", span_text(buffer));
     }
     if (trace->id == TRACE_DISK_ERROR && trace->a == ERR_REFUSED) {
         ((struct server_log *)context)->refused = true;
@@ -673,14 +674,14 @@ void server_log_trace(void *context, const struct effect *trace)
     if (level == NULL || server_is_repeated(context, trace)) {
         return;
     }
-    server_phrase_append(trace, room, sizeof room);
+    server_phrase_append(trace, buffer, sizeof buffer);
     /* A member without a quorum also counts as started: it cannot do more alone. */
     ready = trace->id == TRACE_SERVING || (trace->id == TRACE_ROLE && trace->a == ROLE_LOOKING);
     if (ready) {
         server_log_awaited(context);
     }
-    server_log_line(context, level, span_text(room));
+    server_log_line(context, level, span_text(buffer));
     if (trace->id == TRACE_ROLE || trace->id == TRACE_SERVING) {
-        systemd_tell(ready, room);
+        systemd_tell(ready, buffer);
     }
 }

@@ -42,7 +42,8 @@ void server_log_reopen(void *context);
 void server_log_line(void *context, const char *level, struct span text);
 /* The start of each line: time and level, or the priority for the journal. Returns its length. */
 #define SERVER_LOG_STAMP 96u
-int server_log_stamp(const struct server_log *log, char room[SERVER_LOG_STAMP], const char *level);
+int server_log_stamp(const struct server_log *log, char buffer[SERVER_LOG_STAMP],
+                     const char *level);
 /* Log a trace event if operators need it; others appear only at the level DEBUG. */
 void server_log_trace(void *context, const struct effect *trace);
 

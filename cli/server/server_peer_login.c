@@ -6,7 +6,7 @@
 
 #include <inttypes.h>
 
-const char *server_peer_login_text(const struct effect *trace, char *room, size_t size)
+const char *server_peer_login_text(const struct effect *trace, char *buffer, size_t size)
 {
     enum reason reason = reason_of(trace->bytes);
     struct span sentence = reason_text(reason);
@@ -18,7 +18,7 @@ const char *server_peer_login_text(const struct effect *trace, char *room, size_
     while (to < all.len && !(all.at[to] == ':' && to + 1 < all.len && all.at[to + 1] == ' ')) {
         to++;
     }
-    text_init(&text, room, size);
+    text_init(&text, buffer, size);
     text_str(&text, trace->b == PEER_LOGIN_PROVED   ? "opened the connection "
                     : trace->b == PEER_LOGIN_WAIVED ? "accepted the connection "
                                                     : "closed the connection ");

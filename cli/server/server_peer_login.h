@@ -5,6 +5,6 @@
 #include "base/step.h"
 
 /* Format a TRACE_PEER_LOGIN, and return its log level. */
-const char *server_peer_login_text(const struct effect *trace, char *room, size_t size);
+const char *server_peer_login_text(const struct effect *trace, char *buffer, size_t size);
 
 #endif

@@ -43,7 +43,7 @@ bool server_sasl_read_jaas(struct span location, struct bytes *out, char why[SER
     char copy[4096];
     const char *path = copy;
     struct bytes raw;
-    struct bytes room;
+    struct bytes buffer;
     struct span text;
     int error;
 
@@ -51,7 +51,7 @@ bool server_sasl_read_jaas(struct span location, struct bytes *out, char why[SER
     path += path[0] == '=' ? 1 : 0;
     path += strncmp(path, "file:", 5) == 0 ? 5 : 0;
     bytes_init(&raw, out->mem);
-    bytes_init(&room, out->mem);
+    bytes_init(&buffer, out->mem);
     error = sasl_read_file(path, &raw);
     text = bytes_span(&raw);
     why[0] = '\0';
@@ -60,17 +60,17 @@ bool server_sasl_read_jaas(struct span location, struct bytes *out, char why[SER
                  sasl_path_advice(location, error));
     } else if (raw.len > JAAS_TEXT_MAX) {
         snprintf(why, SERVER_JAAS_WHY, "%s is longer than %u bytes", path, JAAS_TEXT_MAX);
-    } else if (encoding_plain(&text, &room) != ERR_OK) {
+    } else if (encoding_plain(&text, &buffer) != ERR_OK) {
         snprintf(why, SERVER_JAAS_WHY, "%s " ENCODING_WHY, path);
     } else {
         bytes_raw(out, text.at, text.len);
     }
     bytes_drop(&raw);
-    bytes_drop(&room);
+    bytes_drop(&buffer);
     return why[0] == '\0';
 }
 
-bool server_sasl_add_jaas(char *text, size_t room, char why[SERVER_JAAS_WHY])
+bool server_sasl_add_jaas(char *text, size_t capacity, char why[SERVER_JAAS_WHY])
 {
     struct mem_heap heap;
     struct properties pairs;
@@ -96,7 +96,7 @@ bool server_sasl_add_jaas(char *text, size_t room, char why[SERVER_JAAS_WHY])
     fine = server_sasl_read_jaas(span_text(location), &jaas, why);
     bytes_u8(&jaas, 0);
     if (fine &&
-        (jaas.failed || !server_text_add(text, room, CONFIG_JAAS_KEY, (const char *)jaas.at))) {
+        (jaas.failed || !server_text_add(text, capacity, CONFIG_JAAS_KEY, (const char *)jaas.at))) {
         snprintf(why, SERVER_JAAS_WHY, "%s does not fit into memory", location);
         fine = false;
     }
@@ -104,12 +104,12 @@ bool server_sasl_add_jaas(char *text, size_t room, char why[SERVER_JAAS_WHY])
     return fine;
 }
 
-const char *server_sasl_login_text(const struct effect *trace, uint32_t suppressed, char *room,
+const char *server_sasl_login_text(const struct effect *trace, uint32_t suppressed, char *buffer,
                                    size_t size)
 {
     struct text text;
 
-    text_init(&text, room, size);
+    text_init(&text, buffer, size);
     text_format(&text, "session 0x%" PRIx64 " logged in with %s as sasl:", trace->a,
                 sasl_mechanism_name((enum sasl_mechanism)trace->b));
     text_quoted(&text, trace->bytes);
@@ -120,9 +120,9 @@ const char *server_sasl_login_text(const struct effect *trace, uint32_t suppress
     return "INFO";
 }
 
-const char *server_sasl_acls_text(const struct effect *trace, char *room, size_t size)
+const char *server_sasl_acls_text(const struct effect *trace, char *buffer, size_t size)
 {
-    snprintf(room, size,
+    snprintf(buffer, size,
              "znodes with an ACL entry of the scheme sasl: %" PRIu64
              ". This server accepts no SASL logins, so these entries admit none of its clients. "
              "Set " CONFIG_JAAS_FILE_KEY " to a JAAS file with a Server section, or change the "

@@ -12,11 +12,11 @@
  * Java, the path may begin with = or file:. False: `why` has the path, the cause and the remedy. */
 bool server_sasl_read_jaas(struct span location, struct bytes *out, char why[SERVER_JAAS_WHY]);
 /* If the configuration `text` names a JAAS file, append its content as terrarium.jaas. */
-bool server_sasl_add_jaas(char *text, size_t room, char why[SERVER_JAAS_WHY]);
+bool server_sasl_add_jaas(char *text, size_t capacity, char why[SERVER_JAAS_WHY]);
 
 /* Format a TRACE_LOGGED_IN or a TRACE_SASL_ACLS, and return its log level. */
-const char *server_sasl_login_text(const struct effect *trace, uint32_t suppressed, char *room,
+const char *server_sasl_login_text(const struct effect *trace, uint32_t suppressed, char *buffer,
                                    size_t size);
-const char *server_sasl_acls_text(const struct effect *trace, char *room, size_t size);
+const char *server_sasl_acls_text(const struct effect *trace, char *buffer, size_t size);
 
 #endif

@@ -42,7 +42,7 @@ static const char *text_advice(const char *path, bool named)
     return NULL;
 }
 
-const char *server_read_text(const char *path, char *text, size_t room)
+const char *server_read_text(const char *path, char *text, size_t capacity)
 {
     const char *found = path;
     const char *advice;
@@ -59,7 +59,7 @@ const char *server_read_text(const char *path, char *text, size_t room)
     if (!cli_read_text(found, &file)) {
         return NULL;
     }
-    ENSURE(room > CONFIG_TEXT_MAX + 1);
+    ENSURE(capacity > CONFIG_TEXT_MAX + 1);
     if (file.len > CONFIG_TEXT_MAX) {
         cli_error(found, "the configuration file is longer than 65536 bytes");
         free(file.at);
@@ -84,7 +84,7 @@ static uint32_t text_count_lines(const char *text)
     return lines;
 }
 
-bool server_make_text(const char *port, const char *directory, char *text, size_t room)
+bool server_make_text(const char *port, const char *directory, char *text, size_t capacity)
 {
     uint64_t number;
 
@@ -93,12 +93,12 @@ bool server_make_text(const char *port, const char *directory, char *text, size_
                         "65535, usually 2181, and a directory");
         return false;
     }
-    snprintf(text, room, "clientPort=%s\ndataDir=%s\ntickTime=3000\nmaxClientCnxns=0\n", port,
+    snprintf(text, capacity, "clientPort=%s\ndataDir=%s\ntickTime=3000\nmaxClientCnxns=0\n", port,
              directory);
     return true;
 }
 
-bool server_text_add(char *text, size_t room, const char *key, const char *value)
+bool server_text_add(char *text, size_t capacity, const char *key, const char *value)
 {
     size_t len = strlen(text);
     struct span plain = span_text(value == NULL ? "" : value);
@@ -107,7 +107,7 @@ bool server_text_add(char *text, size_t room, const char *key, const char *value
     while (plain.len > 0 && text_utf8_size(plain) > 0) {
         plain = span_make(plain.at + text_utf8_size(plain), plain.len - text_utf8_size(plain));
     }
-    text_init(&out, text + len, room - len);
+    text_init(&out, text + len, capacity - len);
     text_char(&out, '\n');
     properties_print(&out, span_text(key), span_text(value == NULL ? "" : value));
     if (out.cut || plain.len > 0) {
@@ -137,9 +137,9 @@ static void text_append(void *context, const struct apache_verdict *verdict)
     }
 }
 
-static bool text_append_all(const struct server_source *source, char *text, size_t room)
+static bool text_append_all(const struct server_source *source, char *text, size_t capacity)
 {
-    struct text_target target = {.text = text, .room = room};
+    struct text_target target = {.text = text, .room = capacity};
 
     text[source->file.len] = '\0';
     if (!apache_compare(source, text_append, &target)) {
@@ -163,7 +163,7 @@ static bool text_is_valid(const char *text)
     return true;
 }
 
-bool server_text_complete(struct server_source *source, char *text, size_t room)
+bool server_text_complete(struct server_source *source, char *text, size_t capacity)
 {
     source->file = span_text(text);
     source->lines = text_count_lines(text);
@@ -179,7 +179,7 @@ bool server_text_complete(struct server_source *source, char *text, size_t room)
     /* Apache starts with a line that it ignores, even if that line contradicts the others. */
     for (int attempt = 0; attempt < 3; attempt++) {
         source->literal = attempt == 1;
-        if (!text_append_all(source, text, room)) {
+        if (!text_append_all(source, text, capacity)) {
             return false;
         }
         if (text_is_valid(text)) {

@@ -67,7 +67,7 @@ static bool holds_files(const char *path)
 }
 
 /* Report data files that are directly in `path` instead of in its version-2. */
-static bool complain_inner(const char *path, char *why, size_t room)
+static bool complain_inner(const char *path, char *why, size_t capacity)
 {
     static const char inner[] = "version-2";
     char below[PATH_ROOM + 16];
@@ -81,11 +81,12 @@ static bool complain_inner(const char *path, char *why, size_t room)
         len--;
     }
     if (len > sizeof inner && strncmp(path + len - sizeof inner, "/version-2", sizeof inner) == 0) {
-        snprintf(why, room, "%s is the version-2 directory itself: specify its parent, %.*s", path,
-                 (int)(len - sizeof inner), path);
+        snprintf(why, capacity, "%s is the version-2 directory itself: specify its parent, %.*s",
+                 path, (int)(len - sizeof inner), path);
     } else {
-        snprintf(why, room, "%s directly contains snapshots or transaction logs: move them into %s",
-                 path, below);
+        snprintf(why, capacity,
+                 "%s directly contains snapshots or transaction logs: move them into %s", path,
+                 below);
     }
     return true;
 }
@@ -127,12 +128,12 @@ static void spell(const char *path, enum spelling spelling, struct text *out)
     }
 }
 
-bool spelling_complain(const char *path, char *why, size_t room)
+bool spelling_complain(const char *path, char *why, size_t capacity)
 {
     char other[PATH_ROOM];
     struct text text;
 
-    if (complain_inner(path, why, room)) {
+    if (complain_inner(path, why, capacity)) {
         return true;
     }
     if (holds_data(path)) {
@@ -142,7 +143,7 @@ bool spelling_complain(const char *path, char *why, size_t room)
         text_init(&text, other, sizeof other);
         spell(path, (enum spelling)spelling, &text);
         if (!text.cut && strcmp(other, path) != 0 && holds_data(other)) {
-            snprintf(why, room,
+            snprintf(why, capacity,
                      "%s contains no data, but %s does; a server that decodes the configuration "
                      "file differently used that name. Rename the directory: mv '%s' '%s'",
                      path, other, other, path);

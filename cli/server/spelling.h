@@ -13,6 +13,6 @@
 
 /* Returns true and writes advice to `why` if `path` has no data but a mangled spelling of it does,
  * or if the data files are directly in `path`. */
-bool spelling_complain(const char *path, char *why, size_t room);
+bool spelling_complain(const char *path, char *why, size_t capacity);
 
 #endif

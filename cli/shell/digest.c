@@ -12,7 +12,7 @@
 
 #define DIGEST_TEXT_MAX 1024u
 
-bool cli_read_password(const char *command, char *room, int size)
+bool cli_read_password(const char *command, char *buffer, int size)
 {
     struct termios before;
     struct termios silent;
@@ -25,7 +25,7 @@ bool cli_read_password(const char *command, char *room, int size)
         fputs("password: ", stderr);
         (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent);
     }
-    got = fgets(room, size, stdin) != NULL;
+    got = fgets(buffer, size, stdin) != NULL;
     if (hidden) {
         (void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
         fputs("\n", stderr);
@@ -34,7 +34,7 @@ bool cli_read_password(const char *command, char *room, int size)
         cli_error(command, "no password on standard input");
         return false;
     }
-    room[strcspn(room, "\r\n")] = '\0';
+    buffer[strcspn(buffer, "\r\n")] = '\0';
     return true;
 }
 

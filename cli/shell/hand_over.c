@@ -110,12 +110,13 @@ static bool admin_ask(const struct hand_over *self, const char *what, struct adm
 
 /* ---- output ---- */
 
-static void admin_copy(const struct admin_answer *answer, const char *key, char *room, size_t size)
+static void admin_copy(const struct admin_answer *answer, const char *key, char *buffer,
+                       size_t size)
 {
     struct span value;
 
     (void)json_find(answer->body, key, &value);
-    snprintf(room, size, "%.*s", (int)value.len, (const char *)value.at);
+    snprintf(buffer, size, "%.*s", (int)value.len, (const char *)value.at);
 }
 
 /* Explain why the hand-over failed, and what to do. */
@@ -194,7 +195,7 @@ enum hand_over_option {
 
 /* Build "USER:PASSWORD", reading the password from standard input if `user` has none. Prints an
  * error on failure. */
-static bool hand_over_set_user(struct hand_over *self, const char *user, char *room, size_t size)
+static bool hand_over_set_user(struct hand_over *self, const char *user, char *buffer, size_t size)
 {
     size_t len = strlen(user);
 
@@ -202,18 +203,18 @@ static bool hand_over_set_user(struct hand_over *self, const char *user, char *r
         cli_error("--user", "expected USER or USER:PASSWORD");
         return false;
     }
-    memcpy(room, user, len + 1);
+    memcpy(buffer, user, len + 1);
     if (strchr(user, ':') == NULL) {
-        room[len] = ':';
-        if (!cli_read_password("hand-over", room + len + 1, (int)(size - len - 1))) {
+        buffer[len] = ':';
+        if (!cli_read_password("hand-over", buffer + len + 1, (int)(size - len - 1))) {
             return false;
         }
     }
-    if (room[strcspn(room, "\r\n")] != '\0') {
+    if (buffer[strcspn(buffer, "\r\n")] != '\0') {
         cli_error("--user", "the user name and password must not contain a line break");
         return false;
     }
-    self->user = room;
+    self->user = buffer;
     return true;
 }
 
@@ -223,7 +224,7 @@ static int hand_over_main(const struct cli_command *command, int argc, char **ar
     struct hand_over self = {.address = NULL};
     const char *user = NULL;
     const char *value;
-    char room[1024];
+    char buffer[1024];
     int option;
 
     while ((option = cli_next(&parse, &value)) != CLI_END) {
@@ -246,8 +247,9 @@ static int hand_over_main(const struct cli_command *command, int argc, char **ar
         cli_error(self.address, "expected HOST or HOST:PORT, such as localhost:8080");
         return CLI_USAGE;
     }
-    return user == NULL || hand_over_set_user(&self, user, room, sizeof room) ? hand_over_run(&self)
-                                                                              : CLI_USAGE;
+    return user == NULL || hand_over_set_user(&self, user, buffer, sizeof buffer)
+               ? hand_over_run(&self)
+               : CLI_USAGE;
 }
 
 static const struct cli_option hand_over_options[] = {

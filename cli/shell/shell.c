@@ -133,7 +133,7 @@ bool blocking_socketect(struct shell *shell, const char *server)
     return true;
 }
 
-void shell_prompt(const struct shell *shell, char *room, size_t size)
+void shell_prompt(const struct shell *shell, char *buffer, size_t size)
 {
     const char *state = "NOT_CONNECTED";
 
@@ -154,7 +154,7 @@ void shell_prompt(const struct shell *shell, char *room, size_t size)
             break;
         }
     }
-    snprintf(room, size, "[zk: %s(%s) %u] ", shell->server, state, shell->line_number);
+    snprintf(buffer, size, "[zk: %s(%s) %u] ", shell->server, state, shell->line_number);
 }
 
 /* ---- lines ---- */
@@ -168,15 +168,15 @@ static const char *shell_line_of(const struct shell *shell, uint32_t number)
 static void shell_keep_line(struct shell *shell, uint32_t number, const char *line)
 {
     if (number >= shell->line_room) {
-        uint32_t room = number < 64 ? 64 : 2 * number;
-        char **lines = realloc(shell->lines, room * sizeof *lines);
+        uint32_t capacity = number < 64 ? 64 : 2 * number;
+        char **lines = realloc(shell->lines, capacity * sizeof *lines);
 
         if (lines == NULL) {
             return;
         }
-        memset(lines + shell->line_room, 0, (room - shell->line_room) * sizeof *lines);
+        memset(lines + shell->line_room, 0, (capacity - shell->line_room) * sizeof *lines);
         shell->lines = lines;
-        shell->line_room = room;
+        shell->line_room = capacity;
     }
     line = strdup(line); /* a copy, since it may be the line that is replaced */
     free(shell->lines[number]);

@@ -48,7 +48,7 @@ int shell_run_words(struct shell *shell, const struct shell_words *words);
 bool blocking_socketect(struct shell *shell, const char *server);
 void shell_close(struct shell *shell);
 /* "[zk: host:port(CONNECTED) 3] " */
-void shell_prompt(const struct shell *shell, char *room, size_t size);
+void shell_prompt(const struct shell *shell, char *buffer, size_t size);
 
 /* ---- lines of standard input: shell_input.c ---- */
 void shell_run_input(struct shell *shell);

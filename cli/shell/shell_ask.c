@@ -316,15 +316,15 @@ struct walk {
 static bool walk_push(struct walk *walk, char *path)
 {
     if (walk->count == walk->room) {
-        uint32_t room = walk->room == 0 ? 64 : 2 * walk->room;
-        char **stack = realloc(walk->stack, room * sizeof *stack);
+        uint32_t capacity = walk->room == 0 ? 64 : 2 * walk->room;
+        char **stack = realloc(walk->stack, capacity * sizeof *stack);
 
         if (stack == NULL) {
             free(path);
             return false;
         }
         walk->stack = stack;
-        walk->room = room;
+        walk->room = capacity;
     }
     walk->stack[walk->count++] = path;
     return path != NULL;

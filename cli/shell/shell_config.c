@@ -206,17 +206,17 @@ static bool reconfig_read_file(const char *path, struct mem *mem, struct bytes *
 }
 
 /* In lower case, like Apache's shell; null when it was not given. */
-static struct span reconfig_text(struct bytes *room, const char *text)
+static struct span reconfig_text(struct bytes *buffer, const char *text)
 {
-    size_t from = room->len;
+    size_t from = buffer->len;
 
     if (text == NULL) {
         return wire_null();
     }
     for (const char *at = text; *at != '\0'; at++) {
-        bytes_u8(room, (uint8_t)tolower((unsigned char)*at));
+        bytes_u8(buffer, (uint8_t)tolower((unsigned char)*at));
     }
-    return bytes_tail(room, from);
+    return bytes_tail(buffer, from);
 }
 
 static int reconfig_send(struct shell *shell, const struct wire_request *request, bool with_stat)

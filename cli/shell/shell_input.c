@@ -22,14 +22,14 @@ static bool input_read(struct shell_input *input)
     ssize_t got;
 
     if (input->room - input->len < LINE_READ + 1) {
-        size_t room = 2 * input->room + LINE_READ + 1;
-        char *text = realloc(input->text, room);
+        size_t capacity = 2 * input->room + LINE_READ + 1;
+        char *text = realloc(input->text, capacity);
 
         if (text == NULL) {
             return false;
         }
         input->text = text;
-        input->room = room;
+        input->room = capacity;
     }
     got = read(STDIN_FILENO, input->text + input->len, LINE_READ);
     if (got > 0) {

@@ -35,23 +35,23 @@ static char *quota_node(const char *path, const char *leaf)
 }
 
 /* In the format of StatsTrack: hard limits only if they are set. */
-static void quota_text(const struct quota *quota, bool byte_hard, bool count_hard, char *room)
+static void quota_text(const struct quota *quota, bool byte_hard, bool count_hard, char *buffer)
 {
-    int len = snprintf(room, TEXT_MAX, "count=%" PRId64 ",bytes=%" PRId64 "%s", quota->count,
+    int len = snprintf(buffer, TEXT_MAX, "count=%" PRId64 ",bytes=%" PRId64 "%s", quota->count,
                        quota->bytes, byte_hard || count_hard ? "=" : "");
 
     if (byte_hard) {
-        len += snprintf(room + len, TEXT_MAX - (size_t)len, ";byteHardLimit=%" PRId64,
+        len += snprintf(buffer + len, TEXT_MAX - (size_t)len, ";byteHardLimit=%" PRId64,
                         quota->byte_hard_limit);
     }
     if (count_hard) {
-        snprintf(room + len, TEXT_MAX - (size_t)len, ";countHardLimit=%" PRId64,
+        snprintf(buffer + len, TEXT_MAX - (size_t)len, ";countHardLimit=%" PRId64,
                  quota->count_hard_limit);
     }
 }
 
-/* Read a quota node; `room` (may be NULL) gets its text in Apache's format. */
-static int32_t quota_read(struct shell *shell, const char *node, struct quota *quota, char *room)
+/* Read a quota node; `buffer` (may be NULL) gets its text in Apache's format. */
+static int32_t quota_read(struct shell *shell, const char *node, struct quota *quota, char *buffer)
 {
     struct client_answer answer;
     int32_t code = shell_ask_path(shell, OP_GET_DATA, node, &answer);
@@ -61,9 +61,9 @@ static int32_t quota_read(struct shell *shell, const char *node, struct quota *q
         return code;
     }
     (void)quota_parse(text, quota);
-    if (room != NULL) {
+    if (buffer != NULL) {
         quota_text(quota, span_contains(text, "byteHardLimit"),
-                   span_contains(text, "countHardLimit"), room);
+                   span_contains(text, "countHardLimit"), buffer);
     }
     return ZK_OK;
 }

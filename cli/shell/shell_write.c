@@ -238,15 +238,15 @@ static bool delete_list_add(struct delete_list *list, char *path)
         return false;
     }
     if (list->count == list->room) {
-        uint32_t room = list->room == 0 ? 64 : 2 * list->room;
-        char **paths = realloc(list->paths, room * sizeof *paths);
+        uint32_t capacity = list->room == 0 ? 64 : 2 * list->room;
+        char **paths = realloc(list->paths, capacity * sizeof *paths);
 
         if (paths == NULL) {
             free(path);
             return false;
         }
         list->paths = paths;
-        list->room = room;
+        list->room = capacity;
     }
     list->paths[list->count++] = path;
     return true;

@@ -61,21 +61,21 @@ struct check_run {
 /* Read something that is not a regular file: a pipe, standard input. */
 static bool history_collect(const char *path, int fd, struct check_text *text)
 {
-    size_t room = 0;
+    size_t capacity = 0;
     ssize_t got = 1;
 
     while (got > 0) {
-        if (text->len == room) {
-            char *grown = realloc(text->at, room == 0 ? CHECK_READ_BYTES : room * 2);
+        if (text->len == capacity) {
+            char *grown = realloc(text->at, capacity == 0 ? CHECK_READ_BYTES : capacity * 2);
 
             if (grown == NULL) {
                 cli_error(path, "out of memory");
                 return false;
             }
             text->at = grown;
-            room = room == 0 ? CHECK_READ_BYTES : room * 2;
+            capacity = capacity == 0 ? CHECK_READ_BYTES : capacity * 2;
         }
-        got = read(fd, text->at + text->len, room - text->len);
+        got = read(fd, text->at + text->len, capacity - text->len);
         text->len += got > 0 ? (size_t)got : 0;
     }
     if (got < 0) {

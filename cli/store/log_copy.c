@@ -54,12 +54,12 @@ static enum copy_next copy_fail(const struct log_copy *copy, const char *what)
 static bool copy_read(struct log_copy *copy, size_t at, size_t len)
 {
     if (copy->room_len < at + len) {
-        uint8_t *room = realloc(copy->room, at + len);
+        uint8_t *buffer = realloc(copy->room, at + len);
 
-        if (room == NULL) {
+        if (buffer == NULL) {
             return false;
         }
-        copy->room = room;
+        copy->room = buffer;
         copy->room_len = at + len;
     }
     return fread(copy->room + at, 1, len, copy->in) == len;

@@ -120,22 +120,22 @@ static void recover_read_about(const struct recover_place *place, const struct r
 {
     struct cli_text text;
     struct span value;
-    char room[32];
+    char buffer[32];
 
     if (!cli_read(recover_path(place, file), &text)) {
         return;
     }
     if (aside_field(span_make(text.at, text.len), "last zxid", &value)) {
-        snprintf(room, sizeof room, "%.*s", (int)value.len, (const char *)value.at);
-        set->last_zxid = strtoll(room, NULL, 16);
+        snprintf(buffer, sizeof buffer, "%.*s", (int)value.len, (const char *)value.at);
+        set->last_zxid = strtoll(buffer, NULL, 16);
     }
     if (aside_field(span_make(text.at, text.len), "files", &value)) {
-        snprintf(room, sizeof room, "%.*s", (int)value.len, (const char *)value.at);
-        set->all_logs = (uint32_t)strtoul(room, NULL, 10);
+        snprintf(buffer, sizeof buffer, "%.*s", (int)value.len, (const char *)value.at);
+        set->all_logs = (uint32_t)strtoul(buffer, NULL, 10);
     }
     if (aside_field(span_make(text.at, text.len), "time", &value)) {
-        snprintf(room, sizeof room, "%.*s", (int)value.len, (const char *)value.at);
-        set->wall_ms = strtoll(room, NULL, 10);
+        snprintf(buffer, sizeof buffer, "%.*s", (int)value.len, (const char *)value.at);
+        set->wall_ms = strtoll(buffer, NULL, 10);
     }
     set->moving =
         aside_field(span_make(text.at, text.len), "state", &value) && span_is(value, "moving");

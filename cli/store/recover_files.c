@@ -169,7 +169,7 @@ static bool files_is_current(const struct recover_file *file)
 /* Read a small file; a longer one is truncated. */
 static struct span files_read(const struct recover_place *place, const char *name)
 {
-    static uint8_t room[2 * 65536];
+    static uint8_t buffer[2 * 65536];
     struct recover_file file = {.dir = DIR_DATA};
     ssize_t len = -1;
     int fd;
@@ -177,10 +177,10 @@ static struct span files_read(const struct recover_place *place, const char *nam
     snprintf(file.name, sizeof file.name, "%s", name);
     fd = open(recover_path(place, &file), O_RDONLY | O_CLOEXEC);
     if (fd >= 0) {
-        len = pread(fd, room, sizeof room, 0);
+        len = pread(fd, buffer, sizeof buffer, 0);
         close(fd);
     }
-    return span_make(room, len < 0 ? 0 : (size_t)len);
+    return span_make(buffer, len < 0 ? 0 : (size_t)len);
 }
 
 /* -1 if the file is missing or has no number. */
@@ -236,17 +236,17 @@ static bool files_sync(const struct recover_place *place)
 /* Append `len` bytes of `in` to `out`. The paths are for messages. */
 static bool files_pass(int in, const char *from, int out, const char *to, uint64_t len)
 {
-    static uint8_t room[1 << 20];
+    static uint8_t buffer[1 << 20];
 
     while (len > 0) {
-        ssize_t got = read(in, room, len < sizeof room ? len : sizeof room);
+        ssize_t got = read(in, buffer, len < sizeof buffer ? len : sizeof buffer);
 
         if (got == 0) {
             cli_error(from, "the file ended before its size; check the file system, and that no "
                             "other process changes the file");
             return false;
         }
-        if (got < 0 || !cli_write_all(out, span_make(room, (size_t)got))) {
+        if (got < 0 || !cli_write_all(out, span_make(buffer, (size_t)got))) {
             return files_fail(got < 0 ? from : to);
         }
         len -= (uint64_t)got;

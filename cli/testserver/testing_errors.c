@@ -33,14 +33,14 @@ static bool spells(const char *word, const char *name)
 {
     static const char *const prefixes[] = {"", "Z", "ERR"};
     static const char *const suffixes[] = {"", "ERROR", "EXCEPTION"};
-    char room[64];
+    char buffer[64];
     struct text text;
 
     for (size_t p = 0; p < ARRAY_COUNT(prefixes); p++) {
         for (size_t s = 0; s < ARRAY_COUNT(suffixes); s++) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "%s%s%s", prefixes[p], name, suffixes[s]);
-            if (strcmp(word, room) == 0) {
+            if (strcmp(word, buffer) == 0) {
                 return true;
             }
         }
@@ -68,13 +68,13 @@ bool testing_error_read(struct span words, int32_t *code, struct text *why)
     bool numeric = text_parse_i64(words, &number) == ERR_OK;
     struct nearest near;
     struct text word;
-    char room[64];
+    char buffer[64];
 
-    text_init(&word, room, sizeof(room));
+    text_init(&word, buffer, sizeof(buffer));
     put_plain(words, &word);
-    nearest_init(&near, span_make(room, word.len));
+    nearest_init(&near, span_make(buffer, word.len));
     for (size_t i = 1; i < ARRAY_COUNT(codes); i++) { /* the first one is OK */
-        if (numeric ? number == codes[i].code : spells(room, codes[i].name)) {
+        if (numeric ? number == codes[i].code : spells(buffer, codes[i].name)) {
             *code = codes[i].code;
             return true;
         }

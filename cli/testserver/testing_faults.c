@@ -175,10 +175,10 @@ bool testing_warn(struct testing *testing, struct text *why)
 
 bool testing_warn_option(struct testing *testing, const char *option, const char *reason)
 {
-    char room[700];
+    char buffer[700];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s: %s", option, reason);
     if (testing_warn(testing, &why)) {
         return true;

@@ -79,13 +79,13 @@ static uint32_t run_lines(struct testing *testing, struct span body, uint32_t *c
 static enum MHD_Result do_lines(struct testing *testing, struct MHD_Connection *connection,
                                 struct span body)
 {
-    char room[1000];
+    char buffer[1000];
     struct text why;
     struct bytes plain;
     uint32_t count = 0;
     uint32_t failed;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     bytes_init(&plain, &testing->heap.mem);
     (void)encoding_plain(&body, &plain); /* on failure, the text stays as it is */
     failed = run_lines(testing, body, &count, &why);
@@ -308,11 +308,11 @@ static enum MHD_Result serve(struct testing_http *http, struct MHD_Connection *c
                              const char *url, const char *method, struct span body)
 {
     struct testing *testing = http->testing;
-    char room[800];
+    char buffer[800];
     struct text text;
     unsigned int status;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     status = check_request(testing, connection, url, method, &text);
     if (status != MHD_HTTP_OK) {
         return answer(connection, status, span_make(text.at, text.len));

@@ -130,15 +130,15 @@ static void put_control(const struct testing *testing, uint16_t port, struct tex
 
 void testing_describe(const struct testing *testing, uint16_t control, struct json *json)
 {
-    char room[800];
+    char buffer[800];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     put_hosts(testing, &text);
-    json_put_str(json, "connect", room);
-    text_init(&text, room, sizeof(room));
+    json_put_str(json, "connect", buffer);
+    text_init(&text, buffer, sizeof(buffer));
     put_control(testing, control, &text);
-    json_put_str(json, "control", room);
+    json_put_str(json, "control", buffer);
     if (testing_leader(testing) == SIM_NONE) {
         json_put_null(json, "leader");
     } else {
@@ -154,14 +154,14 @@ static void print_where(const struct testing *testing, const struct testing_http
         testing_describe(testing, testing_http_port(http), &line);
         json_end_line(&line);
     } else {
-        char room[800];
+        char buffer[800];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         put_hosts(testing, &text);
         text_str(&text, "\ncontrol  ");
         put_control(testing, testing_http_port(http), &text);
-        printf("connect  %s\n", room);
+        printf("connect  %s\n", buffer);
     }
     fflush(stdout);
 }
@@ -187,16 +187,16 @@ static const struct timespec *patience(const struct testing *testing)
 static bool stands(const struct testing *testing)
 {
     struct sim_finding finding;
-    char room[800];
+    char buffer[800];
 
     if (!sim_get_finding(testing->sim, &finding)) {
         return true;
     }
-    snprintf(room, sizeof(room),
+    snprintf(buffer, sizeof(buffer),
              "%s at %llu us. This is a bug in Terrarium. Please report it, and attach the scenario "
              "file that --save writes",
              finding.why, (unsigned long long)finding.at_us);
-    cli_error(finding.check, room);
+    cli_error(finding.check, buffer);
     return false;
 }
 

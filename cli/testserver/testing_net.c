@@ -21,11 +21,11 @@
 static void init(struct testing *testing, struct testing_conn *conn)
 {
     struct testing_request *requests = conn->requests;
-    uint32_t room = conn->request_room;
+    uint32_t capacity = conn->request_room;
     uint32_t world = (conn->world + TURN) % CONN_ACCEPTED;
 
     *conn = (struct testing_conn){
-        .fd = -1, .world = world, .used = true, .requests = requests, .request_room = room};
+        .fd = -1, .world = world, .used = true, .requests = requests, .request_room = capacity};
     bytes_init(&conn->in, &testing->heap.mem);
     bytes_init(&conn->answer, &testing->heap.mem);
     bytes_init(&conn->out, &testing->heap.mem);
@@ -47,7 +47,7 @@ static void ask(struct testing *testing, uint32_t world, enum door_ask what, str
 
 uint32_t testing_net_dial(struct testing *testing, uint32_t server, int fd)
 {
-    char room[40];
+    char buffer[40];
     struct text address;
     uint32_t number = 1;
 
@@ -67,7 +67,7 @@ uint32_t testing_net_dial(struct testing *testing, uint32_t server, int fd)
     testing->conns[number].fd = fd;
     testing->conns[number].server = server;
     testing->conns[number].incarnation = sim_incarnation(testing->sim, server);
-    text_init(&address, room, sizeof(room));
+    text_init(&address, buffer, sizeof(buffer));
     text_str(&address, sim_name(testing->sim, server));
     text_char(&address, ':');
     text_u64(&address, testing->own_ports ? testing->ports[server] : ZK_PORT_CLIENT);

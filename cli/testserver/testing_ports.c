@@ -90,10 +90,10 @@ bool testing_listen(struct testing *testing, const uint16_t ports[TESTING_SERVER
                                               : bind_port(testing, ports[i], &testing->ports[i]);
         /* Two sockets may bind a port, but only one may listen, so listen can fail too. */
         if (testing->listeners[i] < 0 || listen(testing->listeners[i], BACKLOG) != 0) {
-            char room[40];
+            char buffer[40];
 
-            snprintf(room, sizeof(room), "port %u", ports[i]);
-            cli_error(room, strerror(errno));
+            snprintf(buffer, sizeof(buffer), "port %u", ports[i]);
+            cli_error(buffer, strerror(errno));
             return false;
         }
         testing->listening[i] = true;

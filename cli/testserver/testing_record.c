@@ -48,13 +48,13 @@ static void put(struct bytes *out, const char *words)
 
 static void put_number(struct bytes *out, const char *before, uint64_t number, const char *after)
 {
-    char room[24];
+    char buffer[24];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_u64(&text, number);
     put(out, before);
-    put(out, room);
+    put(out, buffer);
     put(out, after);
 }
 
@@ -413,14 +413,14 @@ void testing_record_delivered(struct testing *testing, uint32_t world, struct sp
 
 void testing_timeline_begin(struct testing *testing, uint64_t at_us)
 {
-    char room[40];
+    char buffer[40];
 
     if (testing->story.len > STORY_BYTES) { /* drop the older half */
         bytes_consume(&testing->story, STORY_BYTES / 2);
     }
-    snprintf(room, sizeof(room), "%4llu.%06llu  ", (unsigned long long)(at_us / 1000000),
+    snprintf(buffer, sizeof(buffer), "%4llu.%06llu  ", (unsigned long long)(at_us / 1000000),
              (unsigned long long)(at_us % 1000000));
-    put(&testing->story, room);
+    put(&testing->story, buffer);
 }
 
 static void tell(struct testing *testing, struct span line)

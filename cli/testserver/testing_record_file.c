@@ -53,12 +53,12 @@ static void put_quoted(struct bytes *out, struct span bytes)
 {
     bytes_u8(out, '"');
     for (size_t i = 0; i < bytes.len; i++) {
-        char room[8];
+        char buffer[8];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_quoted(&text, span_make(bytes.at + i, 1));
-        put(out, bytes.at[i] == '$' ? "\\x24" : room);
+        put(out, bytes.at[i] == '$' ? "\\x24" : buffer);
     }
     bytes_u8(out, '"');
 }

@@ -14,12 +14,12 @@ _Static_assert(TESTING_USERS_MAX == ZK_ACCESS_USERS_MAX, "the limit is that of u
 static void put_escaped(struct bytes *out, struct span part)
 {
     for (size_t i = 0; i < part.len; i++) {
-        char room[8];
+        char buffer[8];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_quoted(&text, span_make(part.at + i, 1));
-        bytes_raw(out, room, text.len);
+        bytes_raw(out, buffer, text.len);
     }
 }
 

@@ -75,13 +75,13 @@ bool testing_order_check(struct testing *testing, const struct scenario *order, 
 
 static bool complain(struct testing *testing, uint32_t line, const char *reason, bool warning)
 {
-    char room[300];
+    char buffer[300];
 
-    snprintf(room, sizeof(room), "%s:%u", testing->scenario->file, line);
+    snprintf(buffer, sizeof(buffer), "%s:%u", testing->scenario->file, line);
     if (!warning) {
-        cli_error(room, reason);
+        cli_error(buffer, reason);
     }
-    return warning && testing_warn_option(testing, room, reason);
+    return warning && testing_warn_option(testing, buffer, reason);
 }
 
 static const char *line_obstacle(const struct scenario *scenario, const struct scn_line *line)
@@ -97,10 +97,10 @@ static const char *line_obstacle(const struct scenario *scenario, const struct s
 
 static uint64_t list_fault(struct testing *testing, const struct scn_line *line)
 {
-    char room[600];
+    char buffer[600];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s:%u: ", testing->scenario->file, line->number);
     text_span(&text, line->action->words);
     return testing_fault_add(testing, span_make(text.at, text.len), 1);

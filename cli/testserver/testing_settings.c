@@ -114,17 +114,17 @@ static void judge(struct span key, struct span value, struct text *why)
 /* Append a line of zoo.cfg to the text of a quoted scenario word. */
 static void put_line(struct bytes *config, struct span key, struct span value)
 {
-    char room[CONFIG_VALUE_MAX + 1]; /* a cut line still exceeds the limit of the whole text */
+    char buffer[CONFIG_VALUE_MAX + 1]; /* a cut line still exceeds the limit of the whole text */
     struct text line;
 
-    text_init(&line, room, sizeof(room));
+    text_init(&line, buffer, sizeof(buffer));
     properties_print(&line, key, value);
     bytes_raw(config, "\\n", 2);
-    for (size_t i = 0; i < line.len && room[i] != '\n'; i++) {
-        if (room[i] == '"' || room[i] == '\\') {
+    for (size_t i = 0; i < line.len && buffer[i] != '\n'; i++) {
+        if (buffer[i] == '"' || buffer[i] == '\\') {
             bytes_u8(config, '\\');
         }
-        bytes_u8(config, (uint8_t)room[i]);
+        bytes_u8(config, (uint8_t)buffer[i]);
     }
 }
 

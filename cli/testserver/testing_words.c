@@ -36,10 +36,10 @@ static void put_quoted(struct bytes *out, struct span bytes)
 
 static void put_version(struct bytes *out, int32_t version)
 {
-    char room[24];
-    int len = version < 0 ? 0 : snprintf(room, sizeof(room), " version=%d", version);
+    char buffer[24];
+    int len = version < 0 ? 0 : snprintf(buffer, sizeof(buffer), " version=%d", version);
 
-    bytes_raw(out, room, len < 0 ? 0 : (size_t)len);
+    bytes_raw(out, buffer, len < 0 ? 0 : (size_t)len);
 }
 
 static void put_acl_text(struct bytes *out, struct acl_list list, bool quoted)
@@ -71,7 +71,7 @@ static void put_acl(struct bytes *out, struct acl_list list, bool quoted)
 /* The options after path and data, for a single create or one in a multi. */
 static void put_mode(struct bytes *out, const struct wire_request *request, bool alone)
 {
-    char room[40];
+    char buffer[40];
     int len = 0;
 
     if (request->flags == MODE_CONTAINER) {
@@ -85,10 +85,10 @@ static void put_mode(struct bytes *out, const struct wire_request *request, bool
         put(out, " -s");
     }
     if (request->type == OP_CREATE_TTL) {
-        len = snprintf(room, sizeof(room), " ttl=%lld%s", (long long)request->ttl_ms,
+        len = snprintf(buffer, sizeof(buffer), " ttl=%lld%s", (long long)request->ttl_ms,
                        alone ? "ms" : "");
     }
-    bytes_raw(out, room, len < 0 ? 0 : (size_t)len);
+    bytes_raw(out, buffer, len < 0 ? 0 : (size_t)len);
     put_acl(out, request->acl, alone);
 }
 

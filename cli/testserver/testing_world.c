@@ -40,8 +40,8 @@ static bool is_only_warning(const struct run_line *line)
 static void tell(void *context, const struct run_line *line)
 {
     struct testing *testing = context;
-    char room[80];
-    int len = snprintf(room, sizeof(room), "%-4s ", line->name);
+    char buffer[80];
+    int len = snprintf(buffer, sizeof(buffer), "%-4s ", line->name);
 
     testing_scenario_heard(testing, line);
     if (strcmp(line->code, RUN_CODE_NO_EFFECT) == 0 && !is_only_warning(line)) {
@@ -51,7 +51,7 @@ static void tell(void *context, const struct run_line *line)
         return;
     }
     testing_timeline_begin(testing, line->at_us);
-    bytes_raw(&testing->story, room, len < 0 ? 0 : (size_t)len);
+    bytes_raw(&testing->story, buffer, len < 0 ? 0 : (size_t)len);
     bytes_raw(&testing->story, line->words.at, line->words.len);
     bytes_u8(&testing->story, '\n');
 }
@@ -193,14 +193,14 @@ static bool refuse(const char *what, const char *why)
 
 static bool load_directories(struct testing *testing, const struct testing_options *options)
 {
-    char room[120];
+    char buffer[120];
 
     if (options->directory_count > 0 && options->directory_count != testing->server_count) {
         snprintf(
-            room, sizeof(room),
+            buffer, sizeof(buffer),
             "each server needs its own directory: repeat the option %u times, or use --servers %u",
             testing->server_count, options->directory_count);
-        return refuse("--data-dir", room);
+        return refuse("--data-dir", buffer);
     }
     for (uint32_t i = 0; i < options->directory_count; i++) {
         if (!testing_data_load(testing, i, options->directories[i])) {

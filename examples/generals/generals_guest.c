@@ -198,10 +198,10 @@ static void fail(struct guest_run *run, const char *check, uint32_t general,
                  enum generals_order order, const char *against, uint32_t other,
                  enum generals_order other_order)
 {
-    char room[160];
+    char buffer[160];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, sim_name(run->sim, general));
     text_str(&text, " will ");
     text_str(&text, order_text(order));

@@ -374,13 +374,13 @@ static const char *order_name(uint32_t order)
 static void look_at_path(struct guest_run *run, const struct general *general, uint32_t level,
                          uint32_t place, struct guest_look *look)
 {
-    char room[160];
+    char buffer[160];
     struct text path;
 
     if (general->tree[level][place] == GENERALS_SILENCE) {
         return;
     }
-    text_init(&path, room, sizeof(room));
+    text_init(&path, buffer, sizeof(buffer));
     text_str(&path, sim_name(run->sim, 0));
     for (uint32_t hop = level; hop-- > 0;) {
         text_char(&path, ' ');

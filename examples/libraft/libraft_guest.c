@@ -202,10 +202,10 @@ static void trace_applied(struct guest_run *run, const struct sim_event *event)
         return;
     }
     if (run->telling) {
-        char room[120];
+        char buffer[120];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, "applied ");
         text_u64(&text, index);
         text_str(&text, ": ");
@@ -233,14 +233,14 @@ static void trace_restored(struct guest_run *run, const struct sim_event *event)
 
 static void say_leader(struct guest_run *run, uint32_t process, uint64_t term)
 {
-    char room[64];
+    char buffer[64];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "leads term ");
     text_u64(&text, term);
     guest_say(run, GUEST_SAY_ROLE, process, span_make(text.at, text.len));
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "term ");
     text_u64(&text, term);
     guest_mark(run, process, span_make(text.at, text.len));
@@ -299,13 +299,13 @@ static void op_answered(struct guest_run *run, const struct effect *effect)
     struct reader reader;
     uint8_t what;
     uint64_t index;
-    char room[40] = "";
+    char buffer[40] = "";
     struct text text;
 
     reader_init(&reader, effect->bytes, READER_MAX_DEFAULT);
     what = reader_u8(&reader);
     index = reader_u64(&reader);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (what == LIBRAFT_OK && index != 0) {
         text_str(&text, "at index ");
         text_u64(&text, index);
@@ -346,29 +346,29 @@ static enum err verb_apply(struct guest_run *run, const struct guest_call *call)
 {
     struct world *world = world_of(run);
     struct span command = call->values[0].text;
-    uint8_t room[256] = {LIBRAFT_ASK_APPLY};
+    uint8_t buffer[256] = {LIBRAFT_ASK_APPLY};
 
-    if (command.len == 0 || command.len >= sizeof(room)) {
+    if (command.len == 0 || command.len >= sizeof(buffer)) {
         return ERR_RANGE;
     }
-    memcpy(room + 1, command.at, command.len);
+    memcpy(buffer + 1, command.at, command.len);
     call->op->a = hash_bytes(command, 0);
     if (sorted_put(&world->asked, call->op->a, world) != ERR_OK) {
         return ERR_MEMORY;
     }
-    return ask(run, call, span_make(room, command.len + 1));
+    return ask(run, call, span_make(buffer, command.len + 1));
 }
 
 static enum err verb_transfer(struct guest_run *run, const struct guest_call *call)
 {
     uint32_t to = guest_set_next(&call->values[0].set, 0);
-    uint8_t room[5] = {LIBRAFT_ASK_TRANSFER, 0, 0, 0, 0};
+    uint8_t buffer[5] = {LIBRAFT_ASK_TRANSFER, 0, 0, 0, 0};
 
     if (to >= world_of(run)->server_count) {
         return ERR_UNKNOWN;
     }
-    room[4] = (uint8_t)(to + 1);
-    return ask(run, call, span_make(room, sizeof(room)));
+    buffer[4] = (uint8_t)(to + 1);
+    return ask(run, call, span_make(buffer, sizeof(buffer)));
 }
 
 static const struct guest_param apply_params[] = {

@@ -127,7 +127,7 @@ static void first_decision(struct guest_run *run, const struct sim_event *event)
 static void say_decided(struct guest_run *run, const struct sim_event *event)
 {
     bool is_log = world_of(run)->is_log;
-    char room[280];
+    char buffer[280];
     char value_room[280];
     struct text text;
     struct text values;
@@ -135,7 +135,7 @@ static void say_decided(struct guest_run *run, const struct sim_event *event)
     if (!run->telling) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "decided ");
     if (is_log) {
         text_u64(&text, event->effect->a);
@@ -184,7 +184,7 @@ static void trace_decided(struct guest_run *run, const struct sim_event *event)
 static void trace_state(struct guest_run *run, const struct sim_event *event)
 {
     struct node_view *node = &world_of(run)->nodes[event->process];
-    char room[64];
+    char buffer[64];
     struct text text;
 
     node->state = event->effect->a;
@@ -193,7 +193,7 @@ static void trace_state(struct guest_run *run, const struct sim_event *event)
     if (!run->telling || (node->state != PAXOS_PROPOSING && node->state != PAXOS_LEADING)) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, node->state == PAXOS_LEADING ? "leads with ballot " : "prepares ballot ");
     text_u64(&text, paxos_ballot_round(node->ballot));
     text_char(&text, '.');
@@ -227,14 +227,14 @@ static void op_answered(struct guest_run *run, const struct effect *effect)
     uint8_t what;
     uint64_t slot;
     struct span value;
-    char room[240] = "";
+    char buffer[240] = "";
     struct text text;
 
     reader_init(&reader, effect->bytes, READER_MAX_DEFAULT);
     what = reader_u8(&reader);
     slot = reader_u64(&reader);
     value = reader_raw(&reader, reader_left(&reader));
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (what == PAXOS_OK && world->is_log) {
         text_str(&text, "in slot ");
         text_u64(&text, slot);

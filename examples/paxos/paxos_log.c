@@ -667,7 +667,7 @@ static void look_at_slot(struct guest_run *run, const struct log *log, uint64_t 
     const struct paxos_slot *slot = paxos_slots_find(&log->slots, number);
     char name_room[24];
     struct text name;
-    char room[PAXOS_VALUE_MAX * 4 + 60];
+    char buffer[PAXOS_VALUE_MAX * 4 + 60];
     struct text text;
 
     if (slot == NULL || (slot->ballot == 0 && !slot->chosen)) {
@@ -675,7 +675,7 @@ static void look_at_slot(struct guest_run *run, const struct log *log, uint64_t 
     }
     text_init(&name, name_room, sizeof(name_room));
     text_u64(&name, number);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_char(&text, '"');
     text_quoted(&text, paxos_slots_value(&log->slots, slot));
     text_char(&text, '"');
@@ -692,11 +692,11 @@ void paxos_log_look(struct guest_run *run, const void *self, struct guest_look *
 {
     const struct log *log = self;
     uint64_t count = log->slots.count;
-    char room[48];
+    char buffer[48];
     struct text text;
 
     if (log->promised != 0) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         paxos_ballot_text(run, log->promised, &text);
         guest_look_field(look, "paxos", span_text("has promised"), span_make(text.at, text.len));
     }

@@ -472,10 +472,10 @@ static void single_step(void *self, const struct input *in, struct fx *fx)
 static void put_vote(struct guest_run *run, const char *name, uint64_t ballot,
                      const struct value *value, struct guest_look *look)
 {
-    char room[PAXOS_VALUE_MAX * 4 + 60];
+    char buffer[PAXOS_VALUE_MAX * 4 + 60];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (value != NULL) {
         text_char(&text, '"');
         text_quoted(&text, value_span(value));

@@ -43,13 +43,13 @@ static void check_result(struct guest_run *run, uint32_t request)
     const struct pbft_world *world = run->state;
     uint32_t accepted = world->results[request].position;
     uint32_t actual = model_position(world, request);
-    char room[WHY_BYTES];
+    char buffer[WHY_BYTES];
     struct text why;
 
     if (accepted == 0 || accepted == actual || (actual == 0 && accepted > world->ledger_length)) {
         return;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s accepted position %u for request %u, but the honest replicas have ",
                 sim_name(run->sim, world->results[request].client), accepted, request);
     if (actual == 0) {
@@ -169,10 +169,10 @@ static void check_state(struct guest_run *run, const struct sim_event *event, st
 void pbft_checks_trace(struct guest_run *run, const struct sim_event *event)
 {
     uint32_t kind = event->effect->id;
-    char room[WHY_BYTES];
+    char buffer[WHY_BYTES];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (kind == PBFT_TRACE_COMMITTED) {
         (void)check_decision(run, event, &why);
     } else if (kind == PBFT_TRACE_EXECUTED) {

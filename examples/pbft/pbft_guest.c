@@ -134,14 +134,14 @@ static void on_answer(struct guest_run *run, const struct sim_event *event)
 {
     const struct guest_op *op = guest_op_find(run, event->effect->tag);
     uint32_t position = event->effect->bytes.len == 1 ? event->effect->bytes.at[0] : 0;
-    char room[80];
+    char buffer[80];
     struct text text;
 
     if (op == NULL) {
         return;
     }
     pbft_checks_result(run, event->process, (uint32_t)op->a, position);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "request %llu is at position %u", (unsigned long long)op->a, position);
     guest_op_end(run, op->tag, GUEST_OP_OK, span_make(text.at, text.len));
 }

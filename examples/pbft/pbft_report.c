@@ -97,7 +97,7 @@ void pbft_report_trace(struct guest_run *run, const struct sim_event *event)
     const struct guest_trace_event *kind = &run->guest->trace_events[effect->id - 1];
     bool major = effect->id == PBFT_TRACE_EXECUTED || effect->id == PBFT_TRACE_CHANGING ||
                  effect->id == PBFT_TRACE_ENTERED || effect->id == PBFT_TRACE_INSTALLED;
-    char room[360];
+    char buffer[360];
     char value_room[100];
     struct text text;
     struct text values;
@@ -105,7 +105,7 @@ void pbft_report_trace(struct guest_run *run, const struct sim_event *event)
     if (effect->id == PBFT_TRACE_STARTED && sim_incarnation(run->sim, event->process) == 1) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     put_sentence(&text, run, event);
     text_init(&values, value_room, sizeof(value_room));
     put_value(&values, kind->a, effect->a);
@@ -115,7 +115,7 @@ void pbft_report_trace(struct guest_run *run, const struct sim_event *event)
                    &(struct guest_line){major ? GUEST_SAY_ROLE : GUEST_SAY_DETAIL, event->process,
                                         kind->name, values.at, span_make(text.at, text.len)});
     if (effect->id == PBFT_TRACE_EXECUTED) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         pbft_report_request(&text, effect->c);
         guest_mark(run, event->process, span_make(text.at, text.len));
     }
@@ -208,14 +208,14 @@ void pbft_report_look(struct guest_run *run, uint32_t process, struct guest_look
 {
     const struct pbft_replica *replica = sim_self(run->sim, process);
     const struct pbft_durable *durable;
-    char room[300];
+    char buffer[300];
     struct text text;
 
     if (guest_is_client(run, process) || replica == NULL) {
         return;
     }
     durable = &replica->durable;
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%u%s", durable->view, durable->active ? "" : ", waiting for NEW-VIEW");
     look_field(look, "replica", "view", &text);
     text_str(&text, sim_name(run->sim, pbft_current_primary(replica)));

@@ -198,8 +198,8 @@ uint64_t pbft_certificate_signature(const struct pbft_certificate *certificate, 
         .sequence = certificate->sequence,
         .value = certificate->value,
     };
-    uint8_t room[VOTE_BYTES_MAX];
-    struct bytes content = {.at = room, .room = sizeof(room)};
+    uint8_t buffer[VOTE_BYTES_MAX];
+    struct bytes content = {.at = buffer, .room = sizeof(buffer)};
 
     write_content(&vote, &content);
     return signature_of(signer, bytes_span(&content));

@@ -108,10 +108,10 @@ static const struct guest_check checks[] = {
 
 static void say(struct guest_run *run, uint32_t process, const char *what, uint64_t transaction)
 {
-    char room[80];
+    char buffer[80];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, what);
     text_str(&text, " transaction ");
     text_u64(&text, transaction);
@@ -316,11 +316,11 @@ static void look(struct guest_run *run, uint32_t process, struct guest_look *to)
 
     for (uint32_t i = 0; i < TWOPHASE_MAX; i++) {
         enum twophase_state state = twophase_state_of(sim_self(run->sim, process), i);
-        char room[16];
+        char buffer[16];
         struct text text;
 
         if (state != TWOPHASE_NONE) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_u64(&text, i);
             guest_look_field(to, "transaction", span_make(text.at, text.len),
                              span_text(names[state]));

@@ -110,7 +110,7 @@ static void disk_tell(struct live *live, const struct disk_job *job)
 {
     bool full = job->err == ERR_NO_SPACE;
     const char *advice = "free some disk space; the server will then resume without a restart";
-    char room[1024];
+    char buffer[1024];
 
     if (full && job->keep_free > 0) {
         live_log(live, "WARN",
@@ -123,7 +123,7 @@ static void disk_tell(struct live *live, const struct disk_job *job)
         advice = "if an fsync has failed since the file system was mounted, mount it again or "
                  "reboot; otherwise check the disk";
     } else if (!full) {
-        advice = owner_advice(job->number, job->path, room, sizeof room);
+        advice = owner_advice(job->number, job->path, buffer, sizeof buffer);
     }
     /* The process logs an error itself if it cannot do without a removal. */
     live_log(live, job->kind == FX_REMOVE ? "WARN" : "ERROR", "%s: %s failed: %s; %s", job->path,

@@ -81,8 +81,8 @@ static int disk_write_direct(struct disk_lane *lane, struct disk_open *open,
     uint8_t *stage = job->stage != NULL ? job->stage : lane->stage;
 
     while (done < job->len) {
-        size_t room = DISK_STAGE_BYTES - DISK_END_BYTES - filled;
-        size_t part = job->len - done < room ? job->len - done : room;
+        size_t capacity = DISK_STAGE_BYTES - DISK_END_BYTES - filled;
+        size_t part = job->len - done < capacity ? job->len - done : capacity;
         size_t whole = (filled + part + DISK_END_BYTES + DISK_BLOCK - 1) / DISK_BLOCK * DISK_BLOCK;
         size_t kept;
         int number;

@@ -87,17 +87,17 @@ static void ask_add(struct bytes *ask, const char *key, const char *value)
  * truncated. */
 static void ask_add_percentage(struct bytes *ask, struct http_call *call)
 {
-    char room[16] = "";
+    char buffer[16] = "";
     struct span value = span_make(NULL, 0);
 
     if (call->body.len == 0) {
         ask_add(ask, "percentage=",
                 MHD_lookup_connection_value(call->connection, MHD_GET_ARGUMENT_KIND, "percentage"));
     } else if (json_find(bytes_span(&call->body), "percentage", &value) &&
-               value.len < sizeof room) {
-        memcpy(room, value.at, value.len);
-        room[strcspn(room, ".")] = '\0';
-        ask_add(ask, "percentage=", room);
+               value.len < sizeof buffer) {
+        memcpy(buffer, value.at, value.len);
+        buffer[strcspn(buffer, ".")] = '\0';
+        ask_add(ask, "percentage=", buffer);
     }
 }
 

@@ -35,7 +35,7 @@ static bool pieces_next(struct http_pieces *pieces)
     return !pieces->piece.failed;
 }
 
-static ssize_t pieces_read(void *context, uint64_t position, char *out, size_t room)
+static ssize_t pieces_read(void *context, uint64_t position, char *out, size_t capacity)
 {
     struct http_pieces *pieces = context;
     size_t len;
@@ -49,7 +49,7 @@ static ssize_t pieces_read(void *context, uint64_t position, char *out, size_t r
             return MHD_CONTENT_READER_END_WITH_ERROR;
         }
     }
-    len = pieces->piece.len - pieces->sent < room ? pieces->piece.len - pieces->sent : room;
+    len = pieces->piece.len - pieces->sent < capacity ? pieces->piece.len - pieces->sent : capacity;
     memcpy(out, pieces->piece.at + pieces->sent, len);
     pieces->sent += len;
     return (ssize_t)len;

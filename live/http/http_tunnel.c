@@ -103,12 +103,12 @@ static bool tunnel_connect_library(struct http_tunnel *tunnel)
 }
 
 /* The next bytes from `side`, if there are any. */
-static struct span tunnel_receive(struct tunnel_side *side, uint8_t room[TUNNEL_PIECE_BYTES])
+static struct span tunnel_receive(struct tunnel_side *side, uint8_t buffer[TUNNEL_PIECE_BYTES])
 {
-    ssize_t got = recv(side->fd, room, TUNNEL_PIECE_BYTES, 0);
+    ssize_t got = recv(side->fd, buffer, TUNNEL_PIECE_BYTES, 0);
 
     side->ended = got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
-    return span_make(room, got > 0 ? (size_t)got : 0);
+    return span_make(buffer, got > 0 ? (size_t)got : 0);
 }
 
 /* Returns the number of bytes sent, or -1 if that side is gone. */
@@ -293,8 +293,8 @@ static bool tunnel_begin(struct http_tunnel *tunnel)
 static void tunnel_on_ready(uv_poll_t *poll, int status, int events)
 {
     struct http_tunnel *tunnel = poll->data;
-    uint8_t room[TUNNEL_PIECE_BYTES];
-    struct span piece = span_make(room, 0);
+    uint8_t buffer[TUNNEL_PIECE_BYTES];
+    struct span piece = span_make(buffer, 0);
 
     (void)status;
     (void)events;
@@ -302,7 +302,7 @@ static void tunnel_on_ready(uv_poll_t *poll, int status, int events)
         return;
     }
     if (tunnel_reads_client(tunnel)) {
-        piece = tunnel_receive(&tunnel->client, room);
+        piece = tunnel_receive(&tunnel->client, buffer);
     }
     if (!tls_feed(tunnel->tls, piece)) {
         live_no_memory(tunnel->site->http->live);
@@ -317,7 +317,7 @@ static void tunnel_on_ready(uv_poll_t *poll, int status, int events)
         return;
     }
     if (!tunnel_reads_library(tunnel) ||
-        tunnel_encrypt(tunnel, tunnel_receive(&tunnel->library, room))) {
+        tunnel_encrypt(tunnel, tunnel_receive(&tunnel->library, buffer))) {
         tunnel_flush(tunnel);
     }
 }

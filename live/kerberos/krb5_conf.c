@@ -72,18 +72,18 @@ static struct span conf_take(struct span *rest, const char *separators)
 
 /* ---- files ---- */
 
-/* Queue `text`, and return the path of its copy in `room`. */
-static const char *conf_queue(struct conf *conf, struct span text, char room[CONF_PATH_MAX])
+/* Queue `text`, and return the path of its copy in `buffer`. */
+static const char *conf_queue(struct conf *conf, struct span text, char buffer[CONF_PATH_MAX])
 {
     int copy = memfd_create("krb5.conf", MFD_CLOEXEC);
 
     conf->files[conf->count].copy = copy;
     bytes_init(&conf->files[conf->count].text, &conf->heap.mem);
     bytes_raw(&conf->files[conf->count].text, text.at, text.len);
-    snprintf(room, CONF_PATH_MAX, "/proc/self/fd/%d", copy);
-    conf->failed |= conf->files[conf->count].text.failed || access(room, R_OK) != 0;
+    snprintf(buffer, CONF_PATH_MAX, "/proc/self/fd/%d", copy);
+    conf->failed |= conf->files[conf->count].text.failed || access(buffer, R_OK) != 0;
     conf->count++;
-    return room;
+    return buffer;
 }
 
 /* Replace `path` with that of a copy. If there can be none, the library reports the problem. */
@@ -91,7 +91,7 @@ static void conf_add(struct conf *conf, char path[CONF_PATH_MAX])
 {
     struct stat status;
     struct bytes raw;
-    struct bytes room;
+    struct bytes buffer;
     int fd;
 
     if (conf->count == CONF_FILES_MAX || stat(path, &status) != 0 || !S_ISREG(status.st_mode) ||
@@ -100,19 +100,19 @@ static void conf_add(struct conf *conf, char path[CONF_PATH_MAX])
         return;
     }
     bytes_init(&raw, &conf->heap.mem);
-    bytes_init(&room, &conf->heap.mem);
+    bytes_init(&buffer, &conf->heap.mem);
     if (bytes_reserve(&raw, (size_t)status.st_size) &&
         read(fd, raw.at, (size_t)status.st_size) == status.st_size) {
         struct span text = span_make(raw.at, (size_t)status.st_size);
 
-        if (encoding_plain(&text, &room) == ERR_OK) {
+        if (encoding_plain(&text, &buffer) == ERR_OK) {
             conf->repaired |= text.at != raw.at;
             (void)conf_queue(conf, text, path);
         }
     }
     close(fd);
     bytes_drop(&raw);
-    bytes_drop(&room);
+    bytes_drop(&buffer);
 }
 
 /* Both parsers skip the backups of editors and package managers by this rule. */

@@ -35,10 +35,10 @@ static void live_drop_files(struct live_files *files)
 static bool live_complain(struct live_files *files, const char *path)
 {
     int number = errno;
-    char room[1024];
+    char buffer[1024];
 
     live_log(files->live, "ERROR", "%s: %s; %s", path, strerror(number),
-             owner_advice(number, path, room, sizeof room));
+             owner_advice(number, path, buffer, sizeof buffer));
     return false;
 }
 

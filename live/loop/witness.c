@@ -37,18 +37,18 @@ static void witness_tell(struct live *live)
 
 static void witness_hear(const struct live *live, struct witness_verdict *verdict)
 {
-    uint8_t room[WITNESS_VERDICT_BYTES];
+    uint8_t buffer[WITNESS_VERDICT_BYTES];
     size_t come = 0;
 
-    while (come < sizeof room) {
-        ssize_t len = read(live->options->witness->steps, room + come, sizeof room - come);
+    while (come < sizeof buffer) {
+        ssize_t len = read(live->options->witness->steps, buffer + come, sizeof buffer - come);
 
         if (len == 0 || (len < 0 && errno != EINTR)) {
             witness_gone();
         }
         come += len > 0 ? (size_t)len : 0;
     }
-    ENSURE(witness_read_verdict(span_make(room, sizeof room), verdict) == ERR_OK);
+    ENSURE(witness_read_verdict(span_make(buffer, sizeof buffer), verdict) == ERR_OK);
 }
 
 void live_witness_ask(struct live *live, struct input *in, struct witness_verdict *verdict)
@@ -121,8 +121,8 @@ static bool witness_take_ask(struct live *live)
 static void witness_on_asks(uv_poll_t *poll, int status, int events)
 {
     struct live *live = poll->data;
-    uint8_t room[ASK_READ_BYTES];
-    ssize_t len = read(live->options->witness->asks, room, sizeof room);
+    uint8_t buffer[ASK_READ_BYTES];
+    ssize_t len = read(live->options->witness->asks, buffer, sizeof buffer);
 
     (void)status;
     (void)events;
@@ -130,7 +130,7 @@ static void witness_on_asks(uv_poll_t *poll, int status, int events)
         witness_gone();
     }
     if (len > 0) {
-        bytes_raw(&live->asked, room, (size_t)len);
+        bytes_raw(&live->asked, buffer, (size_t)len);
         ENSURE(!live->asked.failed);
     }
     while (witness_take_ask(live)) {

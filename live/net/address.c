@@ -23,7 +23,7 @@ bool net_split(struct span address, char *host, size_t host_room, char *port, si
     return !host_text.cut && !port_text.cut;
 }
 
-struct span net_print(const struct sockaddr_storage *address, char *room)
+struct span net_print(const struct sockaddr_storage *address, char *buffer)
 {
     char host[64] = "";
     int port = 0;
@@ -32,18 +32,18 @@ struct span net_print(const struct sockaddr_storage *address, char *room)
         const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)address;
         uv_ip4_name(v4, host, sizeof host);
         port = ntohs(v4->sin_port);
-        snprintf(room, LIVE_ADDRESS_MAX, "%s:%d", host, port);
+        snprintf(buffer, LIVE_ADDRESS_MAX, "%s:%d", host, port);
     } else {
         const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)(const void *)address;
         uv_ip6_name(v6, host, sizeof host);
         port = ntohs(v6->sin6_port);
         if (strncmp(host, "::ffff:", 7) == 0) {
-            snprintf(room, LIVE_ADDRESS_MAX, "%s:%d", host + 7, port);
+            snprintf(buffer, LIVE_ADDRESS_MAX, "%s:%d", host + 7, port);
         } else {
-            snprintf(room, LIVE_ADDRESS_MAX, "[%s]:%d", host, port);
+            snprintf(buffer, LIVE_ADDRESS_MAX, "[%s]:%d", host, port);
         }
     }
-    return span_text(room);
+    return span_text(buffer);
 }
 
 int net_port(const char *text)

@@ -159,11 +159,11 @@ void net_limit(struct live_conn *conn, uint64_t ms)
 
 /* ---- reading ---- */
 
-static void net_set_room(struct live_conn *conn, uint8_t *in, size_t room)
+static void net_set_room(struct live_conn *conn, uint8_t *in, size_t capacity)
 {
-    conn->live->input_bytes += conn->client ? room - conn->in_room : 0;
+    conn->live->input_bytes += conn->client ? capacity - conn->in_room : 0;
     conn->in = in;
-    conn->in_room = room;
+    conn->in_room = capacity;
 }
 
 static void net_drop_room(struct live_conn *conn)
@@ -177,9 +177,9 @@ static void net_drop_room(struct live_conn *conn)
  * Clients can be many, so they get room only when they send more. */
 static size_t net_room_for(const struct live_conn *conn, size_t len)
 {
-    size_t room = len < 2048 ? 2048 : len + len / 2;
+    size_t capacity = len < 2048 ? 2048 : len + len / 2;
 
-    return conn->client || len <= LIVE_REST_SMALL ? room : room + LIVE_READ_BYTES;
+    return conn->client || len <= LIVE_REST_SMALL ? capacity : capacity + LIVE_READ_BYTES;
 }
 
 /* Buffer the bytes that the process has not consumed; they may already be in conn->in. Returns
@@ -194,15 +194,15 @@ static bool net_keep(struct live_conn *conn, const uint8_t *at, size_t len)
                (!conn->client || conn->in_room <= 4 * len + LIVE_REST_SMALL)) {
         memmove(conn->in, at, len);
     } else {
-        size_t room = net_room_for(conn, len);
-        uint8_t *grown = malloc(room);
+        size_t capacity = net_room_for(conn, len);
+        uint8_t *grown = malloc(capacity);
 
         if (grown == NULL) {
             return false;
         }
         memcpy(grown, at, len);
         free(conn->in);
-        net_set_room(conn, grown, room);
+        net_set_room(conn, grown, capacity);
     }
     conn->in_len = len;
     return true;
@@ -279,14 +279,14 @@ static void net_choose_room(struct live_conn *conn, uv_buf_t *buffer)
         return;
     }
     if (conn->in_room - conn->in_len < most / 4) {
-        size_t room = conn->in_room * 2 + most / 4;
-        uint8_t *grown = realloc(conn->in, room);
+        size_t capacity = conn->in_room * 2 + most / 4;
+        uint8_t *grown = realloc(conn->in, capacity);
 
         if (grown == NULL) {
             *buffer = uv_buf_init(NULL, 0);
             return;
         }
-        net_set_room(conn, grown, room);
+        net_set_room(conn, grown, capacity);
     }
     left = conn->in_room - conn->in_len;
     *buffer = uv_buf_init((char *)conn->in + conn->in_len,

@@ -97,8 +97,8 @@ struct live_bind {
 bool net_split(struct span address, char *host, size_t host_room, char *port, size_t port_room);
 /* Parse a port number; 0 if it is invalid. */
 int net_port(const char *text);
-/* A numeric address as text; `room` has LIVE_ADDRESS_MAX bytes. */
-struct span net_print(const struct sockaddr_storage *address, char *room);
+/* A numeric address as text; `buffer` has LIVE_ADDRESS_MAX bytes. */
+struct span net_print(const struct sockaddr_storage *address, char *buffer);
 
 struct live_conn *net_find(struct live *live, uint32_t number);
 struct live_conn *net_make(struct live *live, uint32_t number);

@@ -44,39 +44,39 @@ static bool hidden_was_meant(const char *host)
 }
 
 /* The address without its port. */
-static const char *hidden_print(const struct sockaddr_storage *address, char room[64])
+static const char *hidden_print(const struct sockaddr_storage *address, char buffer[64])
 {
     if (address->ss_family == AF_INET) {
-        uv_ip4_name((const struct sockaddr_in *)(const void *)address, room, 64);
+        uv_ip4_name((const struct sockaddr_in *)(const void *)address, buffer, 64);
     } else {
-        uv_ip6_name((const struct sockaddr_in6 *)(const void *)address, room, 64);
+        uv_ip6_name((const struct sockaddr_in6 *)(const void *)address, buffer, 64);
     }
-    return room;
+    return buffer;
 }
 
 static void hidden_bind(struct live *live, const struct net_hidden *hidden)
 {
     const struct live_port *port = net_find_port(live, hidden->number);
     struct sockaddr_storage address = live->outer;
-    char room[64];
+    char buffer[64];
     int status;
 
     address_set_port(&address, net_port(hidden->port));
     status = net_bind(live, hidden->number, &address);
-    hidden_print(&address, room);
+    hidden_print(&address, buffer);
     if (status == 0) {
         live_log(
             live, "WARN",
             "%s is a loopback address on this host, which other hosts cannot reach, so the server "
             "also listens on %s port %s (%s). Change the entry for %s in /etc/hosts to: %s %s",
-            hidden->host, room, hidden->port, port == NULL ? "port" : port->name, hidden->host,
-            room, hidden->host);
+            hidden->host, buffer, hidden->port, port == NULL ? "port" : port->name, hidden->host,
+            buffer, hidden->host);
     } else {
         live_log(
             live, "ERROR",
             "%s is a loopback address on this host, which other hosts cannot reach, and the server "
             "cannot listen on %s port %s: %s. Change the entry for %s in /etc/hosts to: %s %s",
-            hidden->host, room, hidden->port, uv_strerror(status), hidden->host, room,
+            hidden->host, buffer, hidden->port, uv_strerror(status), hidden->host, buffer,
             hidden->host);
     }
 }
@@ -85,7 +85,7 @@ void net_hidden_add(struct live *live, uint32_t number, const struct live_bind_h
 {
     const struct live_port *port = net_find_port(live, number);
     struct net_hidden *hidden;
-    char room[64];
+    char buffer[64];
 
     for (uint32_t i = 0; i < host->names.found.count; i++) {
         if (!address_is_loopback(&host->names.found.at[i])) {
@@ -99,7 +99,7 @@ void net_hidden_add(struct live *live, uint32_t number, const struct live_bind_h
         live_log(live, "WARN",
                  "%s resolves to %s on this host, which other hosts cannot reach (%s): correct its "
                  "entry in /etc/hosts, or %s",
-                 host->host, hidden_print(&host->names.found.at[0], room), port->name,
+                 host->host, hidden_print(&host->names.found.at[0], buffer), port->name,
                  port->address_advice);
         return;
     }

@@ -52,7 +52,7 @@ void net_tls_drop(struct live *live)
     bytes_drop(&live->plain);
 }
 
-static void net_tls_peer(const struct live_conn *conn, char *host, size_t room)
+static void net_tls_peer(const struct live_conn *conn, char *host, size_t capacity)
 {
     char text[LIVE_ADDRESS_MAX];
     char port[16];
@@ -61,7 +61,7 @@ static void net_tls_peer(const struct live_conn *conn, char *host, size_t room)
 
     memset(&address, 0, sizeof address);
     uv_tcp_getpeername(&conn->tcp, (struct sockaddr *)&address, &len);
-    if (!net_split(net_print(&address, text), host, room, port, sizeof port)) {
+    if (!net_split(net_print(&address, text), host, capacity, port, sizeof port)) {
         host[0] = '\0';
     }
 }

@@ -340,21 +340,21 @@ void net_flush_some(struct live *live)
     }
 }
 
-/* "host:port" of the other side; `room` has LIVE_ADDRESS_MAX bytes. */
-static struct span net_peer(const struct live_conn *conn, char *room)
+/* "host:port" of the other side; `buffer` has LIVE_ADDRESS_MAX bytes. */
+static struct span net_peer(const struct live_conn *conn, char *buffer)
 {
     struct sockaddr_storage address = {0};
     int len = sizeof address;
 
     uv_tcp_getpeername(&conn->tcp, (struct sockaddr *)&address, &len);
-    return net_print(&address, room);
+    return net_print(&address, buffer);
 }
 
 /* The peer does not read, and too much is waiting for it: close the connection. */
 static void net_refuse_more(struct live_conn *conn, const char *why)
 {
-    char room[LIVE_ADDRESS_MAX];
-    struct span peer = net_peer(conn, room);
+    char buffer[LIVE_ADDRESS_MAX];
+    struct span peer = net_peer(conn, buffer);
 
     live_log(conn->live, "WARN", "closed the connection to %.*s: %llu bytes %s", (int)peer.len,
              (const char *)peer.at, (unsigned long long)net_unsent(conn), why);

@@ -119,9 +119,9 @@ static void log_queue_push(struct log_line *line, bool essential)
 }
 
 /* NULL: there is no thread or no memory, and the caller makes the system call itself. */
-static struct log_line *log_queue_make(int fd, size_t room)
+static struct log_line *log_queue_make(int fd, size_t capacity)
 {
-    struct log_line *line = queue.running ? malloc(sizeof *line + room) : NULL;
+    struct log_line *line = queue.running ? malloc(sizeof *line + capacity) : NULL;
 
     if (line != NULL) {
         line->fd = fd;

@@ -16,25 +16,25 @@
 #define OWNER_PATH_MAX 4096u
 
 /* The directory that `path` is in. */
-static const char *owner_parent(const char *path, char room[OWNER_PATH_MAX])
+static const char *owner_parent(const char *path, char buffer[OWNER_PATH_MAX])
 {
     char *slash;
 
-    snprintf(room, OWNER_PATH_MAX, "%s", path);
-    slash = strrchr(room, '/');
+    snprintf(buffer, OWNER_PATH_MAX, "%s", path);
+    slash = strrchr(buffer, '/');
     if (slash == NULL) {
         return ".";
     }
-    slash[slash == room ? 1 : 0] = '\0';
-    return room;
+    slash[slash == buffer ? 1 : 0] = '\0';
+    return buffer;
 }
 
 static void owner_give(int fd, const char *path)
 {
-    char room[OWNER_PATH_MAX];
+    char buffer[OWNER_PATH_MAX];
     struct stat parent;
 
-    if (stat(owner_parent(path, room), &parent) == 0 && parent.st_uid != 0) {
+    if (stat(owner_parent(path, buffer), &parent) == 0 && parent.st_uid != 0) {
         int ignored =
             fchown(fd, parent.st_uid, parent.st_gid); /* some file systems have no owners */
         (void)ignored;
@@ -74,30 +74,30 @@ int owner_make_directory(const char *path)
 
 /* ---- advice ---- */
 
-static const char *owner_name(uid_t uid, char room[32])
+static const char *owner_name(uid_t uid, char buffer[32])
 {
     const struct passwd *user = getpwuid(uid);
 
-    snprintf(room, 32, "%s", user != NULL ? user->pw_name : "");
-    if (room[0] == '\0') {
-        snprintf(room, 32, "%u", (unsigned)uid);
+    snprintf(buffer, 32, "%s", user != NULL ? user->pw_name : "");
+    if (buffer[0] == '\0') {
+        snprintf(buffer, 32, "%u", (unsigned)uid);
     }
-    return room;
+    return buffer;
 }
 
 /* The dataDir or dataLogDir that contains `path`, or else `path` itself. */
-static void owner_top(const char *path, char room[OWNER_PATH_MAX])
+static void owner_top(const char *path, char buffer[OWNER_PATH_MAX])
 {
     char *inner;
 
-    snprintf(room, OWNER_PATH_MAX, "%s", path);
-    inner = strstr(room, "/version-2");
-    if (inner != NULL && inner > room) {
+    snprintf(buffer, OWNER_PATH_MAX, "%s", path);
+    inner = strstr(buffer, "/version-2");
+    if (inner != NULL && inner > buffer) {
         *inner = '\0';
     }
 }
 
-static const char *owner_advise(int number, const char *path, char *room, size_t size)
+static const char *owner_advise(int number, const char *path, char *buffer, size_t size)
 {
     char top[OWNER_PATH_MAX];
     char at[OWNER_PATH_MAX]; /* the path, or its nearest ancestor that stat can reach */
@@ -125,22 +125,22 @@ static const char *owner_advise(int number, const char *path, char *room, size_t
     owner_name(status.st_uid, owner);
     owner_name(geteuid(), self);
     if (strlen(at) < strlen(top)) {
-        snprintf(room, size, "%s is owned by %s: as root, run mkdir -p %s && chown %s: %s", at,
+        snprintf(buffer, size, "%s is owned by %s: as root, run mkdir -p %s && chown %s: %s", at,
                  owner, top, self, top);
     } else {
-        snprintf(room, size,
+        snprintf(buffer, size,
                  "run the server as the owner (%s), or make %s the owner by running as root: chown "
                  "-R %s: %s",
                  owner, self, self, top);
     }
-    return room;
+    return buffer;
 }
 
 /* Preserves errno, because callers print it in the same line. */
-const char *owner_advice(int number, const char *path, char *room, size_t size)
+const char *owner_advice(int number, const char *path, char *buffer, size_t size)
 {
     int before = errno;
-    const char *advice = owner_advise(number, path, room, size);
+    const char *advice = owner_advise(number, path, buffer, size);
 
     errno = before;
     return advice;

@@ -9,8 +9,8 @@
 int owner_open(const char *path, int flags, unsigned mode);
 int owner_make_directory(const char *path);
 /* Advice for an operator about an errno of a path in dataDir or dataLogDir. If only the owner is
- * wrong, writes the command that fixes it to `room`. */
-const char *owner_advice(int number, const char *path, char *room, size_t size);
+ * wrong, writes the command that fixes it to `buffer`. */
+const char *owner_advice(int number, const char *path, char *buffer, size_t size);
 
 /* Advice for an operator about an errno of the server's files and directories. */
 const char *live_file_advice(int number);

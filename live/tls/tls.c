@@ -222,11 +222,11 @@ void tls_end(struct tls *tls, struct bytes *out)
     tls_take(tls, out);
 }
 
-void tls_subject(const struct tls *tls, char *out, size_t room)
+void tls_subject(const struct tls *tls, char *out, size_t capacity)
 {
     X509 *certificate = SSL_get0_peer_certificate(tls->ssl);
 
-    if (certificate == NULL || !tls_print_name(X509_get_subject_name(certificate), out, room)) {
+    if (certificate == NULL || !tls_print_name(X509_get_subject_name(certificate), out, capacity)) {
         out[0] = '\0'; /* a truncated name could match another identity */
     }
 }

@@ -7,14 +7,14 @@
 #include <string.h>
 
 /* Bytes that were fed are older than those that are lent. */
-static int tls_bio_read(BIO *bio, char *to, size_t room, size_t *count)
+static int tls_bio_read(BIO *bio, char *to, size_t capacity, size_t *count)
 {
     struct tls *tls = BIO_get_data(bio);
     bool is_fed = tls->fed.len > 0;
     struct span from = is_fed ? bytes_tail(&tls->fed, tls->fed_taken) : tls->lent;
 
     BIO_clear_retry_flags(bio);
-    *count = from.len < room ? from.len : room;
+    *count = from.len < capacity ? from.len : capacity;
     if (*count == 0) {
         BIO_set_retry_read(bio);
         return 0;

@@ -63,9 +63,9 @@ static void tls_note_weak(struct tls_context *context, const struct tls_file *fi
 /* ---- stores ---- */
 
 /* Sessions get their certificates when their role is known, so try both roles now. */
-static bool tls_use_keys(struct tls_context *context, char *why, size_t room)
+static bool tls_use_keys(struct tls_context *context, char *why, size_t capacity)
 {
-    bool good = tls_identity_read(context, why, room);
+    bool good = tls_identity_read(context, why, capacity);
     X509 *certificate;
 
     for (uint32_t i = 0; good && i < TLS_ROLE_COUNT; i++) {
@@ -81,7 +81,7 @@ static bool tls_use_keys(struct tls_context *context, char *why, size_t room)
         if (!good) {
             const char *reason = ERR_reason_error_string(ERR_peek_last_error());
 
-            snprintf(why, room, "%s%s.location: %s: cannot be used for TLS: %s",
+            snprintf(why, capacity, "%s%s.location: %s: cannot be used for TLS: %s",
                      context->settings.prefix, file->name, file->path,
                      reason != NULL ? reason : "out of memory");
         }
@@ -92,7 +92,7 @@ static bool tls_use_keys(struct tls_context *context, char *why, size_t room)
 
 /* Fill `known` from the trust store of a role. */
 static bool tls_trust(struct tls_context *context, enum tls_role_index role, X509_STORE *known,
-                      char *why, size_t room)
+                      char *why, size_t capacity)
 {
     const struct tls_settings *settings = &context->settings;
     const struct tls_file *file = &settings->trust_stores[role];
@@ -102,7 +102,7 @@ static bool tls_trust(struct tls_context *context, enum tls_role_index role, X50
     if (file->path[0] == '\0') {
         return !settings->trust_system || X509_STORE_set_default_paths(known) == 1;
     }
-    good = tls_store_read(&store, STORE_TRUST, settings->prefix, file, why, room);
+    good = tls_store_read(&store, STORE_TRUST, settings->prefix, file, why, capacity);
     for (int i = 0; good && i < sk_X509_num(store.trusted); i++) {
         X509 *certificate = sk_X509_value(store.trusted, i);
 
@@ -115,17 +115,17 @@ static bool tls_trust(struct tls_context *context, enum tls_role_index role, X50
     return good && X509_STORE_set_flags(known, X509_V_FLAG_PARTIAL_CHAIN) == 1;
 }
 
-static bool tls_use_trust(struct tls_context *context, char *why, size_t room)
+static bool tls_use_trust(struct tls_context *context, char *why, size_t capacity)
 {
     X509_STORE *common = SSL_CTX_get_cert_store(context->ssl);
 
     if (tls_store_is_shared(context->settings.trust_stores)) {
-        return tls_trust(context, TLS_ROLE_SERVER, common, why, room);
+        return tls_trust(context, TLS_ROLE_SERVER, common, why, capacity);
     }
     context->accepted = X509_STORE_new();
     return context->accepted != NULL &&
-           tls_trust(context, TLS_ROLE_SERVER, context->accepted, why, room) &&
-           tls_trust(context, TLS_ROLE_CLIENT, common, why, room);
+           tls_trust(context, TLS_ROLE_SERVER, context->accepted, why, capacity) &&
+           tls_trust(context, TLS_ROLE_CLIENT, common, why, capacity);
 }
 
 /* ---- contexts ---- */
@@ -150,18 +150,19 @@ static bool tls_set_rules(SSL_CTX *context, const struct tls_settings *settings)
     return SSL_CTX_set_num_tickets(context, 0) == 1;
 }
 
-struct tls_context *tls_context_make(const struct tls_settings *settings, char *why, size_t room)
+struct tls_context *tls_context_make(const struct tls_settings *settings, char *why,
+                                     size_t capacity)
 {
     struct tls_context *context = calloc(1, sizeof *context);
 
-    snprintf(why, room, "out of memory");
+    snprintf(why, capacity, "out of memory");
     if (context == NULL || (context->ssl = SSL_CTX_new(TLS_method())) == NULL) {
         tls_context_drop(context);
         return NULL;
     }
     context->settings = *settings;
-    if (!tls_use_keys(context, why, room) || !tls_use_trust(context, why, room) ||
-        !tls_rules_apply(context, why, room) || !tls_set_rules(context->ssl, settings)) {
+    if (!tls_use_keys(context, why, capacity) || !tls_use_trust(context, why, capacity) ||
+        !tls_rules_apply(context, why, capacity) || !tls_set_rules(context->ssl, settings)) {
         tls_context_drop(context);
         context = NULL;
     }

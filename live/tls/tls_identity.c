@@ -127,7 +127,7 @@ static bool identity_choose(struct tls_role *role, const struct tls_store *store
     return true;
 }
 
-bool tls_identity_read(struct tls_context *context, char *why, size_t room)
+bool tls_identity_read(struct tls_context *context, char *why, size_t capacity)
 {
     const struct tls_settings *settings = &context->settings;
     struct tls_store store = {.key_count = 0};
@@ -141,12 +141,13 @@ bool tls_identity_read(struct tls_context *context, char *why, size_t room)
         }
         if (i == 0 || !tls_store_is_shared(settings->key_stores)) {
             tls_store_drop(&store);
-            good = tls_store_read(&store, STORE_KEY, settings->prefix, file, why, room);
+            good = tls_store_read(&store, STORE_KEY, settings->prefix, file, why, capacity);
         }
         good = good && identity_choose(&context->roles[i], &store,
                                        i == TLS_ROLE_SERVER ? XKU_SSL_SERVER : XKU_SSL_CLIENT);
         if (good && context->roles[i].count == 0) {
-            snprintf(why, room, "%s%s.location: %s: the private key does not match the certificate",
+            snprintf(why, capacity,
+                     "%s%s.location: %s: the private key does not match the certificate",
                      settings->prefix, file->name, file->path);
             good = false;
         }

@@ -115,12 +115,12 @@ static void name_put_entry(struct text *out, const X509_NAME_ENTRY *entry)
     OPENSSL_free(utf8);
 }
 
-bool tls_print_name(const X509_NAME *name, char *to, size_t room)
+bool tls_print_name(const X509_NAME *name, char *to, size_t capacity)
 {
     int count = X509_NAME_entry_count(name);
     struct text out;
 
-    text_init(&out, to, room);
+    text_init(&out, to, capacity);
     /* From the last part to the first; attributes of one part keep their order. */
     for (int end = count; end > 0;) {
         int begin = end - 1;

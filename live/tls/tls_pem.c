@@ -142,13 +142,13 @@ static EVP_PKEY *pem_read_key(const struct tls_store *store, struct span body, c
     return key;
 }
 
-static int pem_give_password(char *buffer, int room, int writing, void *context)
+static int pem_give_password(char *buffer, int capacity, int writing, void *context)
 {
     const char *password = context;
     size_t len = strlen(password);
 
     (void)writing;
-    if (len > (size_t)room) {
+    if (len > (size_t)capacity) {
         return -1;
     }
     memcpy(buffer, password, len); /* NOLINT(bugprone-not-null-terminated-result) */

@@ -40,7 +40,7 @@ static bool rules_is(struct span name, const char *word)
 }
 
 static bool rules_read_protocols(struct tls_context *context, struct rules_versions *versions,
-                                 char *why, size_t room)
+                                 char *why, size_t capacity)
 {
     const struct tls_settings *settings = &context->settings;
     bool listed = settings->enabled_protocols[0] != '\0';
@@ -60,13 +60,13 @@ static bool rules_read_protocols(struct tls_context *context, struct rules_versi
                    rules_is(name, "SSLv3") || rules_is(name, "SSLv2Hello")) {
             tls_warn(context, key, name, "is obsolete and stays disabled, as in Java");
         } else {
-            snprintf(why, room, "%s%s: %.*s is not a known protocol: use TLSv1.2 or TLSv1.3",
+            snprintf(why, capacity, "%s%s: %.*s is not a known protocol: use TLSv1.2 or TLSv1.3",
                      settings->prefix, key, (int)name.len, (const char *)name.at);
             return false;
         }
     }
     if (!versions->tls12 && !versions->tls13) {
-        snprintf(why, room, "%s%s: the list has no usable protocol: add TLSv1.2 or TLSv1.3",
+        snprintf(why, capacity, "%s%s: the list has no usable protocol: add TLSv1.2 or TLSv1.3",
                  settings->prefix, key);
         return false;
     }
@@ -124,10 +124,10 @@ static void rules_warn_of_defaults(struct tls_context *context)
 static void rules_use_strong_suites(struct tls_context *context, struct rules_versions *versions)
 {
     const STACK_OF(SSL_CIPHER) *suites = SSL_CTX_get_ciphers(context->ssl);
-    char room[RULES_LIST_BYTES] = "";
+    char buffer[RULES_LIST_BYTES] = "";
     struct text list;
 
-    text_init(&list, room, sizeof room);
+    text_init(&list, buffer, sizeof buffer);
     for (int i = 0; i < sk_SSL_CIPHER_num(suites); i++) {
         const SSL_CIPHER *suite = sk_SSL_CIPHER_value(suites, i);
         int exchange = SSL_CIPHER_get_kx_nid(suite);
@@ -138,7 +138,7 @@ static void rules_use_strong_suites(struct tls_context *context, struct rules_ve
             rules_append(&list, suite);
         }
     }
-    versions->tls12 = versions->tls12 && SSL_CTX_set_cipher_list(context->ssl, room) == 1;
+    versions->tls12 = versions->tls12 && SSL_CTX_set_cipher_list(context->ssl, buffer) == 1;
 }
 
 static bool rules_use_listed_suites(struct tls_context *context, struct rules_versions *versions)
@@ -172,12 +172,12 @@ static bool rules_use_listed_suites(struct tls_context *context, struct rules_ve
            SSL_CTX_set_ciphersuites(context->ssl, room13) == 1;
 }
 
-bool tls_rules_apply(struct tls_context *context, char *why, size_t room)
+bool tls_rules_apply(struct tls_context *context, char *why, size_t capacity)
 {
     const struct tls_settings *settings = &context->settings;
     struct rules_versions versions;
 
-    if (!rules_read_protocols(context, &versions, why, room)) {
+    if (!rules_read_protocols(context, &versions, why, capacity)) {
         return false;
     }
     if (settings->cipher_suites[0] == '\0') {
@@ -188,7 +188,7 @@ bool tls_rules_apply(struct tls_context *context, char *why, size_t room)
         }
     } else if (!rules_use_listed_suites(context, &versions) ||
                (!versions.tls12 && !versions.tls13)) {
-        snprintf(why, room,
+        snprintf(why, capacity,
                  "%sciphersuites: none of these cipher suites is available with the enabled "
                  "protocols: %s",
                  settings->prefix, settings->cipher_suites);

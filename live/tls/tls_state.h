@@ -68,7 +68,7 @@ void tls_warn(struct tls_context *context, const char *key, struct span subject,
 
 /* ---- tls_identity.c ---- */
 /* Read the key stores and fill in context->roles. On failure, sets `why`. */
-bool tls_identity_read(struct tls_context *context, char *why, size_t room);
+bool tls_identity_read(struct tls_context *context, char *why, size_t capacity);
 void tls_identity_drop(struct tls_identity *identity);
 /* False: OpenSSL refuses a key or a certificate, or has no memory. */
 bool tls_identity_use(SSL *ssl, const struct tls_role *role);
@@ -77,7 +77,7 @@ X509 *tls_identity_certificate(const struct tls_role *role, int index);
 
 /* ---- tls_rules.c ---- */
 /* Apply the settings for protocols and cipher suites. On failure, sets `why`. */
-bool tls_rules_apply(struct tls_context *context, char *why, size_t room);
+bool tls_rules_apply(struct tls_context *context, char *why, size_t capacity);
 
 /* ---- tls_verify.c: peer verification ---- */
 /* For SSL_CTX_set_cert_verify_callback. */
@@ -88,7 +88,7 @@ bool tls_has_sha1(X509 *certificate);
 
 /* ---- tls_name.c ---- */
 /* As Java's X500Principal.getName; false: it did not fit. */
-bool tls_print_name(const X509_NAME *name, char *to, size_t room);
+bool tls_print_name(const X509_NAME *name, char *to, size_t capacity);
 
 /* ---- tls_why.c: fill tls->why ---- */
 /* `error`: an X509_V_ERR. */

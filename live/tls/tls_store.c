@@ -42,15 +42,15 @@ bool tls_store_add(STACK_OF(X509) * to, X509 *certificate)
 static bool store_load(const char *path, struct span *file)
 {
     FILE *stream = fopen(path, "rb");
-    uint8_t *room = stream == NULL ? NULL : malloc(STORE_BYTES_MAX);
+    uint8_t *buffer = stream == NULL ? NULL : malloc(STORE_BYTES_MAX);
 
-    if (room != NULL) {
-        *file = span_make(room, fread(room, 1, STORE_BYTES_MAX, stream));
+    if (buffer != NULL) {
+        *file = span_make(buffer, fread(buffer, 1, STORE_BYTES_MAX, stream));
     }
     if (stream != NULL) {
         fclose(stream);
     }
-    return room != NULL;
+    return buffer != NULL;
 }
 
 static void store_unload(struct span file)
@@ -60,7 +60,7 @@ static void store_unload(struct span file)
 }
 
 /* Copy the password, or the first line of its file, to `out`. On failure, sets errno. */
-static bool store_find_password(const struct tls_file *from, char *out, size_t room)
+static bool store_find_password(const struct tls_file *from, char *out, size_t capacity)
 {
     struct mem_heap heap;
     struct bytes plain;
@@ -69,7 +69,7 @@ static bool store_find_password(const struct tls_file *from, char *out, size_t r
     bool good;
 
     if (from->password_path[0] == '\0') {
-        snprintf(out, room, "%s", from->password);
+        snprintf(out, capacity, "%s", from->password);
         return true;
     }
     if (!store_load(from->password_path, &file)) {
@@ -79,7 +79,7 @@ static bool store_find_password(const struct tls_file *from, char *out, size_t r
     bytes_init(&plain, &heap.mem);
     text = file;
     good = encoding_plain(&text, &plain) == ERR_OK;
-    snprintf(out, room, "%.*s", good ? (int)text.len : 0,
+    snprintf(out, capacity, "%.*s", good ? (int)text.len : 0,
              good && text.len > 0 ? (const char *)text.at : "");
     out[strcspn(out, "\r\n")] = '\0';
     bytes_drop(&plain);
@@ -138,7 +138,7 @@ static const char *store_open(struct tls_store *store, struct span file, const c
 }
 
 bool tls_store_read(struct tls_store *store, enum tls_store_use use, const char *prefix,
-                    const struct tls_file *from, char *why, size_t room)
+                    const struct tls_file *from, char *why, size_t capacity)
 {
     const char *name = from->name;
     char password[STORE_PASSWORD_MAX + 1];
@@ -148,24 +148,24 @@ bool tls_store_read(struct tls_store *store, enum tls_store_use use, const char 
     *store =
         (struct tls_store){.use = use, .own = sk_X509_new_null(), .trusted = sk_X509_new_null()};
     if (!store_find_password(from, password, sizeof password)) {
-        snprintf(why, room, "%s%s.passwordPath: %s: cannot be read: %s", prefix, name,
+        snprintf(why, capacity, "%s%s.passwordPath: %s: cannot be read: %s", prefix, name,
                  from->password_path, strerror(errno));
         return false;
     }
     if (!store_load(from->path, &file)) {
-        snprintf(why, room, "%s%s.location: %s: cannot be opened: %s", prefix, name, from->path,
+        snprintf(why, capacity, "%s%s.location: %s: cannot be opened: %s", prefix, name, from->path,
                  strerror(errno));
         OPENSSL_cleanse(password, sizeof password);
         return false;
     }
     reason = store_open(store, file, password);
     if (reason == tls_store_unknown || reason == tls_store_undecryptable) {
-        snprintf(why, room,
+        snprintf(why, capacity,
                  "%s%s.location: %s: %s; convert it with: keytool -importkeystore -srckeystore %s "
                  "-destkeystore %s.p12 -deststoretype PKCS12",
                  prefix, name, from->path, reason, from->path, from->path);
     } else if (reason != NULL) {
-        snprintf(why, room, "%s%s.location: %s: %s", prefix, name, from->path, reason);
+        snprintf(why, capacity, "%s%s.location: %s: %s", prefix, name, from->path, reason);
     }
     OPENSSL_cleanse(password, sizeof password);
     store_unload(file);

@@ -32,7 +32,7 @@ struct tls_store {
 /* Read the file and its password. False: `why` names the key and the problem. The store must be
  * dropped in both cases. */
 bool tls_store_read(struct tls_store *store, enum tls_store_use use, const char *prefix,
-                    const struct tls_file *from, char *why, size_t room);
+                    const struct tls_file *from, char *why, size_t capacity);
 void tls_store_drop(struct tls_store *store);
 
 /* ---- for the readers of the formats ---- */

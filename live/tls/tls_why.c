@@ -12,17 +12,18 @@
 
 #define WHY_ALERTS 1000 /* reason codes from here on are this plus the peer's alert number */
 
-static void why_date(const ASN1_TIME *date, char *out, size_t room)
+static void why_date(const ASN1_TIME *date, char *out, size_t capacity)
 {
     struct tm parts;
 
-    if (ASN1_TIME_to_tm(date, &parts) != 1 || strftime(out, room, "%Y-%m-%d %H:%M", &parts) == 0) {
-        snprintf(out, room, "?");
+    if (ASN1_TIME_to_tm(date, &parts) != 1 ||
+        strftime(out, capacity, "%Y-%m-%d %H:%M", &parts) == 0) {
+        snprintf(out, capacity, "?");
     }
 }
 
 /* "DNS:a.example, IP Address:10.0.0.1", or the subject when there is no such list. */
-static void why_print_hosts(X509 *certificate, char *out, size_t room)
+static void why_print_hosts(X509 *certificate, char *out, size_t capacity)
 {
     int at = X509_get_ext_by_NID(certificate, NID_subject_alt_name, -1);
     BIO *text = BIO_new(BIO_s_mem());
@@ -30,12 +31,12 @@ static void why_print_hosts(X509 *certificate, char *out, size_t room)
 
     if (text != NULL && at >= 0 &&
         X509V3_EXT_print(text, X509_get_ext(certificate, at), 0, 0) == 1) {
-        len = BIO_read(text, out, (int)room - 1);
+        len = BIO_read(text, out, (int)capacity - 1);
     }
     BIO_free(text);
     out[len > 0 ? len : 0] = '\0';
     if (len <= 0) {
-        (void)tls_print_name(X509_get_subject_name(certificate), out, room);
+        (void)tls_print_name(X509_get_subject_name(certificate), out, capacity);
     }
 }
 

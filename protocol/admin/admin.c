@@ -75,13 +75,13 @@ void admin_print_version(const struct admin *admin, struct text *text)
 
 static void put_version(const struct admin *admin, struct bytes *out)
 {
-    char room[ADMIN_TEXT_MAX];
+    char buffer[ADMIN_TEXT_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     admin_print_version(admin, &text);
     admin_put(out, "Zookeeper version: ");
-    admin_put_span(out, span_make(room, text.len));
+    admin_put_span(out, span_make(buffer, text.len));
     admin_put(out, "\n");
     if (admin->read_only) {
         admin_put(out, "READ-ONLY mode; serving only read-only clients\n");

@@ -80,15 +80,15 @@ static void ask_dirs(const struct admin_ask *ask, struct json *json)
 
 static void ask_lsnp(const struct admin_ask *ask, struct json *json)
 {
-    char room[24];
+    char buffer[24];
     struct text text;
     int64_t zxid;
     int64_t wall_ms;
 
     store_get_snapshot(ask->admin->store, &zxid, &wall_ms);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_hex(&text, (uint64_t)zxid);
-    json_put_text(json, "zxid", span_make(room, text.len));
+    json_put_text(json, "zxid", span_make(buffer, text.len));
     json_put_i64(json, "timestamp", wall_ms < 0 ? -1 : wall_ms / 1000);
 }
 

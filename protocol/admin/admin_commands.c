@@ -122,14 +122,14 @@ static void put_server_stats(const struct admin *admin, const struct admin_stats
 void admin_json_server_stats(const struct admin_ask *ask, struct json *json)
 {
     const struct admin *admin = ask->admin;
-    char room[ADMIN_TEXT_MAX];
+    char buffer[ADMIN_TEXT_MAX];
     struct admin_stats stats;
     struct text text;
 
     admin_get_stats(admin, &stats);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     admin_print_version(admin, &text);
-    json_put_text(json, "version", span_make(room, text.len));
+    json_put_text(json, "version", span_make(buffer, text.len));
     json_put_bool(json, "read_only", admin->read_only);
     put_server_stats(admin, &stats, json);
     put_sizes(json, "client_response", &admin->metrics->responses);
@@ -423,16 +423,16 @@ static void put_addresses(struct json *json, const char *key, const struct membe
 static void put_client_address(const struct admin *admin, const struct member *member,
                                struct json *json)
 {
-    char room[ADMIN_TEXT_MAX];
+    char buffer[ADMIN_TEXT_MAX];
     struct text text;
 
     if (member != NULL && member->sid != admin->config->own_id) {
         json_put_text(json, "client_address", member->client);
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     config_client_address(admin->config, member, &text);
-    json_put_text(json, "client_address", span_make(room, text.len));
+    json_put_text(json, "client_address", span_make(buffer, text.len));
 }
 
 void admin_json_voting_view(const struct admin_ask *ask, struct json *json)
@@ -504,14 +504,14 @@ static void put_address_map(struct json *json, const char *key, const struct mem
     json_list_begin(json);
     for (uint32_t i = 0; member != NULL && i < member->address_count; i++) {
         const struct member_address *address = &member->addresses[i];
-        char room[16];
+        char buffer[16];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, "0.0.0.0:");
         text_u64(&text, port == PORT_QUORUM ? address->quorum_port : address->election_port);
         json_item(json);
-        json_text(json, span_make(room, text.len));
+        json_text(json, span_make(buffer, text.len));
     }
     json_list_end(json);
     json_key(json, "all_ports");
@@ -593,7 +593,7 @@ void admin_json_zabstate(const struct admin_ask *ask, struct json *json)
 {
     const struct admin *admin = ask->admin;
     const struct member *own;
-    char room[24];
+    char buffer[24];
     struct text text;
     uint64_t zxid;
 
@@ -610,10 +610,10 @@ void admin_json_zabstate(const struct admin_ask *ask, struct json *json)
     put_address_map(json, "election_address", own, PORT_ELECTION);
     put_client_address(admin, own, json);
     json_put_bool(json, "voting", own != NULL && own->role == MEMBER_PARTICIPANT);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "0x");
     text_hex(&text, zxid);
-    json_put_text(json, "last_zxid", span_make(room, text.len));
+    json_put_text(json, "last_zxid", span_make(buffer, text.len));
     json_put_i64(json, "zab_epoch", (int64_t)(zxid >> 32));
     json_put_i64(json, "zab_counter", (int64_t)(zxid & UINT32_MAX));
     json_put_text(json, "zabstate", span_text(zab_state(admin)));

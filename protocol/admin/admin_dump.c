@@ -295,12 +295,12 @@ void admin_put_digests(const struct admin *admin, struct bytes *out)
     const struct admin_digest *kept;
 
     for (uint64_t i = 0; (kept = ring_at(admin->digests, i)) != NULL; i++) {
-        char room[24];
+        char buffer[24];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_hex(&text, (uint64_t)kept->zxid);
-        admin_put_span(out, span_make(room, text.len));
+        admin_put_span(out, span_make(buffer, text.len));
         admin_put(out, ": ");
         admin_put_i64(out, (int64_t)kept->digest);
         admin_put(out, "\n");

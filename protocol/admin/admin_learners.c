@@ -58,13 +58,13 @@ static bool learner_at(const struct admin *admin, uint32_t n, struct zab_peer_vi
     return peer != NULL;
 }
 
-static struct span learner_name(char room[24], int64_t sid)
+static struct span learner_name(char buffer[24], int64_t sid)
 {
     struct text text;
 
-    text_init(&text, room, 24);
+    text_init(&text, buffer, 24);
     text_i64(&text, sid);
-    return span_make(room, text.len);
+    return span_make(buffer, text.len);
 }
 
 /* The pair number `at` of a learner, below PART_GAUGES. */
@@ -122,8 +122,8 @@ static void put_summary(const struct admin *admin, struct bytes *out, const char
 {
     const struct metric_window *window = &spread->window;
     uint64_t now_us = admin->metrics->now_us;
-    char room[24];
-    struct span key = learner_name(room, sid);
+    char buffer[24];
+    struct span key = learner_name(buffer, sid);
 
     admin_put_keyed_quantile(out, name, key, "0.5", metric_window_percentile(window, 500, now_us));
     if (tail) {

@@ -14,23 +14,23 @@ void admin_put_span(struct bytes *out, struct span text)
 
 void admin_put_i64(struct bytes *out, int64_t value)
 {
-    char room[24];
+    char buffer[24];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_i64(&text, value);
-    bytes_raw(out, room, text.len);
+    bytes_raw(out, buffer, text.len);
 }
 
 void admin_put_hex(struct bytes *out, int64_t value)
 {
-    char room[24];
+    char buffer[24];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "0x");
     text_hex(&text, (uint64_t)value);
-    bytes_raw(out, room, text.len);
+    bytes_raw(out, buffer, text.len);
 }
 
 /* `digits` without their zeros at the end, the first `whole` of them before the point; at least one
@@ -51,12 +51,12 @@ static void put_digits(struct text *text, const char *digits, size_t count, size
 void admin_put_ratio(struct bytes *out, uint64_t ten_thousandths)
 {
     char digits[24];
-    char room[40];
+    char buffer[40];
     struct text number;
     struct text text;
 
     text_init(&number, digits, sizeof(digits));
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (ten_thousandths == 0) {
         text_str(&text, "0.0");
     } else if (ten_thousandths < 10) { /* below 10^-3 */
@@ -72,7 +72,7 @@ void admin_put_ratio(struct bytes *out, uint64_t ten_thousandths)
         text_char(&text, 'E');
         text_u64(&text, number.len - 5);
     }
-    bytes_raw(out, room, text.len);
+    bytes_raw(out, buffer, text.len);
 }
 
 /* Convert days since 1970-01-01 to a date. Years begin in March here, so that the leap day comes
@@ -101,11 +101,11 @@ void admin_put_date(struct bytes *out, int64_t wall_ms)
     int64_t year;
     uint32_t month;
     uint32_t day;
-    char room[64];
+    char buffer[64];
     struct text text;
 
     date_of_days(days, &year, &month, &day);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_span(&text, span_make(day_names + 3 * ((days % 7 + 7) % 7), 3));
     text_char(&text, ' ');
     text_span(&text, span_make(month_names + (size_t)3 * (month - 1u), 3));
@@ -119,5 +119,5 @@ void admin_put_date(struct bytes *out, int64_t wall_ms)
     text_padded(&text, of_day % 60, 2);
     text_str(&text, " UTC ");
     text_i64(&text, year);
-    bytes_raw(out, room, text.len);
+    bytes_raw(out, buffer, text.len);
 }

@@ -25,16 +25,16 @@ static int64_t client_port(const struct admin *admin, bool secure)
 {
     const struct config *config = admin->config;
     const struct member *own = config_listening(config, admin->membership);
-    char room[300];
+    char buffer[300];
     struct text text;
     uint64_t port = 0;
     size_t at;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     (secure ? config_secure_address : config_client_address)(config, own, &text);
-    for (at = text.len; at > 0 && room[at - 1] != ':'; at--) {
+    for (at = text.len; at > 0 && buffer[at - 1] != ':'; at--) {
     }
-    if (at == 0 || text_parse_u64(span_make(room + at, text.len - at), &port) != ERR_OK) {
+    if (at == 0 || text_parse_u64(span_make(buffer + at, text.len - at), &port) != ERR_OK) {
         return -1;
     }
     return port_or_none((int64_t)port);

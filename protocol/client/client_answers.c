@@ -14,13 +14,13 @@ static void client_emit_answer(struct fx *fx, uint64_t tag, const struct client_
 void client_answer_ok(struct fx *fx, uint64_t tag, const struct wire_reply *reply, int64_t zxid,
                       struct span record)
 {
-    char room[TEXT_ROOM];
+    char buffer[TEXT_ROOM];
     struct text text;
 
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     client_reply_text(&text, reply);
     fx_trace(fx, TRACE_OK, tag, (uint64_t)zxid, (uint64_t)(int64_t)reply->type,
-             span_make(room, text.len));
+             span_make(buffer, text.len));
     client_emit_answer(
         fx, tag,
         &(struct client_answer){

@@ -146,11 +146,11 @@ static void login_print_target(const struct client *client, struct text *text)
 void client_login_begin(struct client *client, struct fx *fx)
 {
     struct client_sasl *login = &client->login;
-    char room[SASL_NAME_MAX + 1];
+    char buffer[SASL_NAME_MAX + 1];
     struct text target;
 
     ENSURE(login->exchange == NULL);
-    text_init(&target, room, sizeof room);
+    text_init(&target, buffer, sizeof buffer);
     login_print_target(client, &target);
     login->credentials = client->config.credentials.login.credentials;
     login->failure[0] = '\0';
@@ -160,7 +160,7 @@ void client_login_begin(struct client *client, struct fx *fx)
                                    .role = SASL_INITIATOR,
                                    .port = SASL_CLIENT_PORT,
                                    .credentials = &login->credentials,
-                                   .target = span_make(room, target.len),
+                                   .target = span_make(buffer, target.len),
                                    .canonicalize = client->config.credentials.login.canonicalize,
                                    .tag = login->serial,
                                    .seed = login->seed,

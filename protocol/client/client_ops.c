@@ -301,13 +301,14 @@ void client_asked(struct client *client, struct fx *fx, uint64_t tag, struct spa
 {
     struct wire_request request = {.type = OP_ERROR};
     enum err err = client_ask_decode(ask, &request);
-    char room[TEXT_ROOM];
+    char buffer[TEXT_ROOM];
     struct text text;
     struct span record;
 
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     client_request_text(&text, &request);
-    fx_trace(fx, TRACE_INVOKE, tag, (uint64_t)(int64_t)request.type, 0, span_make(room, text.len));
+    fx_trace(fx, TRACE_INVOKE, tag, (uint64_t)(int64_t)request.type, 0,
+             span_make(buffer, text.len));
     if (err != ERR_OK) {
         client_refuse(fx, tag, request.type, ZK_BADARGUMENTS);
         return;

@@ -336,8 +336,8 @@ struct config_value config_key_default(struct span key)
 
 enum err config_key_read(struct span key, struct span text, struct config_value *value)
 {
-    uint8_t room[CONFIG_VALUE_MAX];
-    struct config config = {.text = room, .text_size = sizeof(room)};
+    uint8_t buffer[CONFIG_VALUE_MAX];
+    struct config config = {.text = buffer, .text_size = sizeof(buffer)};
     struct config_parser parser = {.config = &config, .properties = {.key = key, .value = text}};
     bool taken;
     enum err err;
@@ -512,15 +512,15 @@ static enum err config_parse_plain(struct config *config, struct mem *mem, struc
 enum err config_parse(struct config *config, struct mem *mem, struct span text,
                       struct config_error *error)
 {
-    struct bytes room;
+    struct bytes buffer;
     enum err err;
 
-    bytes_init(&room, mem);
-    err = encoding_plain(&text, &room);
+    bytes_init(&buffer, mem);
+    err = encoding_plain(&text, &buffer);
     err = err == ERR_OK
               ? config_parse_plain(config, mem, text, error)
               : config_complain(error, err, "", err == ERR_MEMORY ? "out of memory" : ENCODING_WHY);
-    bytes_drop(&room);
+    bytes_drop(&buffer);
     return err;
 }
 

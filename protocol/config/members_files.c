@@ -23,35 +23,35 @@ static void files_split(const struct members *members, struct span *directory, s
 
 #define FILE_NAME_ROOM 256u
 
-static void files_name_begin(const struct members *members, struct text *text, char *room)
+static void files_name_begin(const struct members *members, struct text *text, char *buffer)
 {
     struct span directory;
     struct span name;
 
     files_split(members, &directory, &name);
-    text_init(text, room, FILE_NAME_ROOM);
+    text_init(text, buffer, FILE_NAME_ROOM);
     text_span(text, name);
 }
 
-/* NAME, NAME.dynamic.next, ...; `room` has FILE_NAME_ROOM bytes. */
-static struct span files_name(const struct members *members, const char *suffix, char *room)
+/* NAME, NAME.dynamic.next, ...; `buffer` has FILE_NAME_ROOM bytes. */
+static struct span files_name(const struct members *members, const char *suffix, char *buffer)
 {
     struct text text;
 
-    files_name_begin(members, &text, room);
+    files_name_begin(members, &text, buffer);
     text_str(&text, suffix);
-    return span_make(room, text.len);
+    return span_make(buffer, text.len);
 }
 
 /* NAME.dynamic.<hex> of the committed membership; .0 when this server is not in it. */
-static struct span files_dynamic_name(const struct members *members, bool listed, char *room)
+static struct span files_dynamic_name(const struct members *members, bool listed, char *buffer)
 {
     struct text text;
 
-    files_name_begin(members, &text, room);
+    files_name_begin(members, &text, buffer);
     text_str(&text, ".dynamic.");
     text_hex(&text, listed ? members_version(members) : 0);
-    return span_make(room, text.len);
+    return span_make(buffer, text.len);
 }
 
 void members_find_files(struct members *members, const struct input *boot, struct span *next)
@@ -105,14 +105,14 @@ static void files_print_guest(const struct member *guest, struct bytes *out)
 {
     static const char voter[] = ":participant";
     struct span rest = guest->line; /* canonical: it names the role, once */
-    char room[32];
+    char buffer[32];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "\nserver.");
     text_i64(&text, guest->sid);
     text_char(&text, '=');
-    bytes_raw(out, room, text.len);
+    bytes_raw(out, buffer, text.len);
     if (guest->role == MEMBER_PARTICIPANT) {
         while (memcmp(rest.at, voter, sizeof(voter) - 1) != 0) {
             ENSURE(rest.len > sizeof(voter) - 1);
@@ -260,22 +260,22 @@ static void files_replace(struct members *members, struct fx *fx, struct span na
 
 void members_write_next(struct members *members, struct fx *fx, const struct membership *membership)
 {
-    char room[FILE_NAME_ROOM];
+    char buffer[FILE_NAME_ROOM];
     struct bytes out;
 
     bytes_init(&out, members->mem);
     members_print_dynamic(membership, NULL, true, &out);
-    files_replace(members, fx, files_name(members, ".dynamic.next", room), &out);
+    files_replace(members, fx, files_name(members, ".dynamic.next", buffer), &out);
     bytes_drop(&out);
     members->has_next = true;
 }
 
 void members_remove_next(struct members *members, struct fx *fx)
 {
-    char room[FILE_NAME_ROOM];
+    char buffer[FILE_NAME_ROOM];
 
     if (members->has_next) {
-        fx_remove(fx, DIR_CONF, files_name(members, ".dynamic.next", room), 0);
+        fx_remove(fx, DIR_CONF, files_name(members, ".dynamic.next", buffer), 0);
         members->has_next = false;
     }
 }
@@ -283,10 +283,10 @@ void members_remove_next(struct members *members, struct fx *fx)
 /* Back up the operator's original file before it is rewritten for the first time. */
 static void files_back_up(struct members *members, struct fx *fx)
 {
-    char room[FILE_NAME_ROOM];
+    char buffer[FILE_NAME_ROOM];
 
     if (!members->has_backup && members->config->dynamic_file.len == 0) {
-        files_emit(members, fx, files_name(members, ".bak", room), members->config_text);
+        files_emit(members, fx, files_name(members, ".bak", buffer), members->config_text);
     }
     members->has_backup = true;
 }
@@ -320,12 +320,12 @@ void members_write_committed(struct members *members, struct fx *fx)
         own == NULL && committed->count < MEMBERS_MAX
             ? membership_find(&members->home->membership, members->config->own_id)
             : NULL;
-    char room[FILE_NAME_ROOM];
+    char buffer[FILE_NAME_ROOM];
     struct span name;
     struct bytes out;
 
     files_back_up(members, fx);
-    name = files_dynamic_name(members, guest == NULL, room);
+    name = files_dynamic_name(members, guest == NULL, buffer);
     bytes_init(&out, members->mem);
     members_print_dynamic(committed, guest, false, &out);
     files_replace(members, fx, name, &out);

@@ -41,9 +41,9 @@ static size_t line_until(struct span text, char c)
     return len;
 }
 
-/* Store the first `room` parts of `text`, and return the number of parts up to the last one that is
- * not empty. */
-static uint32_t line_split(struct span text, char separator, struct span *parts, uint32_t room)
+/* Store the first `capacity` parts of `text`, and return the number of parts up to the last one
+ * that is not empty. */
+static uint32_t line_split(struct span text, char separator, struct span *parts, uint32_t capacity)
 {
     uint32_t count = 0;
 
@@ -54,7 +54,7 @@ static uint32_t line_split(struct span text, char separator, struct span *parts,
         size_t len = line_until(text, separator);
         size_t used = len < text.len ? len + 1 : len;
 
-        if (count < room) {
+        if (count < capacity) {
             parts[count] = span_make(text.at, len);
         }
         text = span_make(text.at + used, text.len - used);

@@ -461,15 +461,15 @@ enum err membership_parse(struct membership *membership, struct mem *mem, struct
 {
     struct membership_builder builder;
     struct properties properties;
-    struct bytes room;
+    struct bytes buffer;
     enum err err;
 
-    bytes_init(&room, mem);
-    err = encoding_plain(&text, &room);
+    bytes_init(&buffer, mem);
+    err = encoding_plain(&text, &buffer);
     if (err != ERR_OK) {
         config_error_set(error, 0, span_text(""),
                          err == ERR_MEMORY ? "out of memory" : ENCODING_WHY, span_make(NULL, 0));
-        bytes_drop(&room);
+        bytes_drop(&buffer);
         return err;
     }
     membership_builder_init(&builder, mem);
@@ -480,6 +480,6 @@ enum err membership_parse(struct membership *membership, struct mem *mem, struct
     }
     properties_drop(&properties);
     membership_builder_drop(&builder);
-    bytes_drop(&room);
+    bytes_drop(&buffer);
     return err;
 }

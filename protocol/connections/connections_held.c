@@ -45,7 +45,7 @@ static struct held_piece *held_open_piece(struct connections *connections, struc
 {
     uint64_t count = ring_count(&held->pieces);
     struct held_piece *piece = count == 0 ? NULL : ring_at(&held->pieces, count - 1u);
-    uint64_t room = held->copied_bytes + more;
+    uint64_t capacity = held->copied_bytes + more;
 
     if (piece != NULL && piece->bytes.len < piece->bytes.room) {
         return piece;
@@ -55,7 +55,8 @@ static struct held_piece *held_open_piece(struct connections *connections, struc
         return NULL;
     }
     bytes_init(&piece->bytes, connections->mem);
-    return bytes_reserve(&piece->bytes, room < HELD_PIECE_BYTES ? (size_t)room : HELD_PIECE_BYTES)
+    return bytes_reserve(&piece->bytes,
+                         capacity < HELD_PIECE_BYTES ? (size_t)capacity : HELD_PIECE_BYTES)
                ? piece
                : NULL;
 }

@@ -61,17 +61,17 @@ struct shared_value *connections_value_make(struct connections *connections,
 {
     struct map *by_key = &connections->values.by_key;
     struct shared_value *value = mem_get_zero(connections->mem, sizeof(*value));
-    uint8_t *room = value == NULL ? NULL : mem_get(connections->mem, wanted->len);
+    uint8_t *buffer = value == NULL ? NULL : mem_get(connections->mem, wanted->len);
     uint64_t key;
 
-    if (room == NULL) {
+    if (buffer == NULL) {
         mem_put(connections->mem, value, sizeof(*value));
         return NULL;
     }
-    *value =
-        (struct shared_value){.refs = 1,
-                              .len = wanted->len,
-                              .bytes = {.mem = connections->mem, .at = room, .room = wanted->len}};
+    *value = (struct shared_value){
+        .refs = 1,
+        .len = wanted->len,
+        .bytes = {.mem = connections->mem, .at = buffer, .room = wanted->len}};
     connections->unread.bytes += value->len;
     bytes_init(&value->name, connections->mem);
     key = value_name(connections, wanted, &value->name);

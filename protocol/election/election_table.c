@@ -104,11 +104,11 @@ static void election_add_voters(struct election *election, const struct membersh
 
 static void election_drop_tables(struct election *election)
 {
-    uint32_t room = election->out.room;
+    uint32_t capacity = election->out.room;
 
     bytes_drop(&election->config);
-    mem_put(election->mem, election->out.to, room * sizeof(*election->out.to));
-    mem_put(election->mem, election->slots, room * sizeof(*election->slots));
+    mem_put(election->mem, election->out.to, capacity * sizeof(*election->out.to));
+    mem_put(election->mem, election->slots, capacity * sizeof(*election->slots));
     election->slots = NULL;
     election->out = (struct election_out){0};
 }
@@ -125,14 +125,14 @@ static bool election_observes(const struct membership *membership, int64_t sid)
 static enum err election_make_tables(struct election *election, const struct ensemble *ensemble)
 {
     /* One extra entry, because a reply may go to a server that is not a voter. */
-    uint32_t room = ensemble->committed->voter_count + 1;
+    uint32_t capacity = ensemble->committed->voter_count + 1;
 
-    room += ensemble->seen == NULL ? 0 : ensemble->seen->voter_count;
+    capacity += ensemble->seen == NULL ? 0 : ensemble->seen->voter_count;
     bytes_init(&election->config, election->mem);
     membership_print(ensemble->committed, &election->config);
-    election->out = (struct election_out){.room = room};
-    election->out.to = mem_get(election->mem, room * sizeof(*election->out.to));
-    election->slots = mem_get_zero(election->mem, room * sizeof(*election->slots));
+    election->out = (struct election_out){.room = capacity};
+    election->out.to = mem_get(election->mem, capacity * sizeof(*election->out.to));
+    election->slots = mem_get_zero(election->mem, capacity * sizeof(*election->slots));
     if (election->out.to == NULL || election->slots == NULL || election->config.failed) {
         election_drop_tables(election);
         return ERR_MEMORY;
@@ -149,7 +149,7 @@ static enum err election_make_tables(struct election *election, const struct ens
     for (uint32_t i = 0; i < election->slot_count; i++) {
         election->slots[i].bits = ensemble_bits(ensemble, election->slots[i].sid);
     }
-    ENSURE(election->slot_count < room);
+    ENSURE(election->slot_count < capacity);
     return ERR_OK;
 }
 

@@ -45,14 +45,14 @@ static struct span source_host(const struct peer_source *source)
 static void trace_same_id(const struct peers *peers, struct fx *fx, int64_t sid, struct span first,
                           struct span second)
 {
-    char room[PEERS_ADDRESS_MAX + 2 * PEER_SOURCE_MAX];
+    char buffer[PEERS_ADDRESS_MAX + 2 * PEER_SOURCE_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     text_span(&text, first);
     text_str(&text, " and ");
     text_span(&text, second);
-    fx_trace(fx, TRACE_SAME_ID, (uint64_t)sid, peers->port, 0, span_make(room, text.len));
+    fx_trace(fx, TRACE_SAME_ID, (uint64_t)sid, peers->port, 0, span_make(buffer, text.len));
 }
 
 void peers_trace_own_id(struct peers *peers, struct fx *fx, const struct peer_source *source)

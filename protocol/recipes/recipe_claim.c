@@ -151,18 +151,18 @@ static void recipes_trace_end(struct recipes *recipes, uint64_t tag,
 {
     uint64_t op = (uint64_t)(int64_t)answer->op;
     uint64_t code = (uint64_t)(int64_t)answer->code;
-    char room[32];
+    char buffer[32];
     struct text text;
 
     if (answer->code == ZK_OK) {
-        text_init(&text, room, sizeof room);
+        text_init(&text, buffer, sizeof buffer);
         if (answer->op == RECIPE_OP_COUNT) {
             text_i64(&text, answer->number);
         } else if (answer->number != 0) {
             text_str(&text, "0x");
             text_hex(&text, (uint64_t)answer->number);
         }
-        fx_trace(recipes->fx, TRACE_OK, tag, 0, op, span_make(room, text.len));
+        fx_trace(recipes->fx, TRACE_OK, tag, 0, op, span_make(buffer, text.len));
     } else {
         fx_trace(recipes->fx, answer->code == ZK_CONNECTIONLOSS ? TRACE_UNKNOWN : TRACE_FAIL, tag,
                  code, op, span_text(zk_code_name(answer->code)));

@@ -78,7 +78,7 @@ static struct span once_node(struct recipe *recipe, struct span name)
 
 bool recipe_once_ready(struct recipe *recipe)
 {
-    char room[RECIPE_NODE_BYTES];
+    char buffer[RECIPE_NODE_BYTES];
     struct text text;
 
     if (recipe->witness != NULL && recipe->witness->dead && !recipe->lost) {
@@ -92,10 +92,10 @@ bool recipe_once_ready(struct recipe *recipe)
         recipe->witness->busy = true;
         return true;
     }
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     text_str(&text, ONCE_PREFIX);
     text_str(&text, recipe->guid);
-    recipe_do_create(recipe, once_node(recipe, span_make(room, text.len)), wire_empty(),
+    recipe_do_create(recipe, once_node(recipe, span_make(buffer, text.len)), wire_empty(),
                      MODE_EPHEMERAL);
     return false;
 }

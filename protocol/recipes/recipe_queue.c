@@ -273,20 +273,20 @@ enum count_phase {
 
 static void count_add(struct recipe *recipe)
 {
-    char room[24];
+    char buffer[24];
     struct text text;
     struct bytes items;
 
     if (!recipe_once_ready(recipe)) {
         return;
     }
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     text_i64(&text, recipe->fence); /* the new sum */
     bytes_init(&items, recipe->home->mem);
     recipe_once_begin(recipe, &items);
     wire_multi_put(&items, &(struct wire_request){.type = OP_SET_DATA,
                                                   .path = recipe->path,
-                                                  .data = span_make(room, text.len),
+                                                  .data = span_make(buffer, text.len),
                                                   .version = recipe->version});
     recipe_once_do(recipe, &items, 1);
     bytes_drop(&items);

@@ -53,14 +53,14 @@ static void turn_create(struct recipe *recipe)
     const char *end = recipe->op == RECIPE_OP_LOCK_SHARED
                           ? TURN_SHARED
                           : (recipe->curator ? TURN_CURATOR : TURN_KAZOO);
-    char room[RECIPE_NODE_BYTES];
+    char buffer[RECIPE_NODE_BYTES];
     struct text text;
 
     recipe->node[0] = '\0';
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     text_str(&text, recipe->guid);
     text_str(&text, end);
-    recipe_do_create(recipe, recipe_below(recipe, NULL, span_make(room, text.len)), recipe->data,
+    recipe_do_create(recipe, recipe_below(recipe, NULL, span_make(buffer, text.len)), recipe->data,
                      MODE_EPHEMERAL_SEQUENTIAL);
 }
 

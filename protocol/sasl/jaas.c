@@ -397,14 +397,14 @@ static enum err parse_section(struct parser *parser)
     return err == ERR_OK ? advance(parser) : err;
 }
 
-static enum err parse_file(struct parser *parser, struct bytes *room)
+static enum err parse_file(struct parser *parser, struct bytes *buffer)
 {
     enum err err;
 
     if (parser->text.len > JAAS_TEXT_MAX) {
         return jaas_refuse(parser->error, ERR_LONG, 0, "the file is longer than 262144 bytes");
     }
-    err = encoding_plain(&parser->text, room);
+    err = encoding_plain(&parser->text, buffer);
     if (err != ERR_OK) {
         return jaas_refuse(parser->error, err, 0, "the file " ENCODING_WHY);
     }
@@ -423,17 +423,17 @@ enum err jaas_parse(struct mem *mem, struct span text, const struct jaas_propert
                             .error = error,
                             .text = text,
                             .line = 1};
-    struct bytes room;
+    struct bytes buffer;
     enum err err = ERR_MEMORY;
 
     if (parser.jaas != NULL) {
         parser.jaas->mem = mem;
         bytes_init(&parser.jaas->texts, mem);
         bytes_init(&parser.token, mem);
-        bytes_init(&room, mem);
-        err = parse_file(&parser, &room);
+        bytes_init(&buffer, mem);
+        err = parse_file(&parser, &buffer);
         bytes_drop(&parser.token);
-        bytes_drop(&room);
+        bytes_drop(&buffer);
     }
     if (err != ERR_OK) {
         jaas_drop(parser.jaas);

@@ -281,7 +281,7 @@ enum sasl_status sasl_digest_step(struct sasl_login *login, struct span token)
 {
     bool accepts = login->options.role == SASL_ACCEPTOR;
     struct directives got;
-    struct bytes room;
+    struct bytes buffer;
     const char *why;
     enum sasl_status status;
 
@@ -294,11 +294,12 @@ enum sasl_status sasl_digest_step(struct sasl_login *login, struct span token)
     if (token.len > (accepts ? DIGEST_RESPONSE_MAX : DIGEST_CHALLENGE_MAX)) {
         return sasl_fail(login, SASL_FAILURE_TOO_LONG, "the token exceeds the limit of RFC 2831");
     }
-    bytes_init(&room, login->mem);
-    why = directives_parse(token, &room, &got);
-    status = why == NULL
-                 ? digest_take(login, &got)
-                 : sasl_fail(login, room.failed ? SASL_FAILURE_BUSY : SASL_FAILURE_MALFORMED, why);
-    bytes_drop(&room);
+    bytes_init(&buffer, login->mem);
+    why = directives_parse(token, &buffer, &got);
+    status =
+        why == NULL
+            ? digest_take(login, &got)
+            : sasl_fail(login, buffer.failed ? SASL_FAILURE_BUSY : SASL_FAILURE_MALFORMED, why);
+    bytes_drop(&buffer);
     return status;
 }

@@ -31,7 +31,7 @@ static struct span cursor_until(struct cursor *cursor, const char *ends)
 }
 
 /* Returns false if the closing quote is missing. */
-static bool cursor_quoted(struct cursor *cursor, struct bytes *room)
+static bool cursor_quoted(struct cursor *cursor, struct bytes *buffer)
 {
     for (cursor->at++; cursor->at < cursor->text.len; cursor->at++) {
         if (cursor_sees(cursor, "\"")) {
@@ -41,7 +41,7 @@ static bool cursor_quoted(struct cursor *cursor, struct bytes *room)
         if (cursor_sees(cursor, "\\") && cursor->at + 1 < cursor->text.len) {
             cursor->at++;
         }
-        bytes_u8(room, cursor->text.at[cursor->at]);
+        bytes_u8(buffer, cursor->text.at[cursor->at]);
     }
     return false;
 }
@@ -57,13 +57,13 @@ static struct span *directives_find(struct directives *directives, struct span n
     return NULL;
 }
 
-static const char *directives_take(struct cursor *cursor, struct bytes *room,
+static const char *directives_take(struct cursor *cursor, struct bytes *buffer,
                                    struct directives *directives)
 {
     struct span name = cursor_until(cursor, "=, \t\r\n");
     struct span *slot = directives_find(directives, name);
     struct span value;
-    size_t from = room->len;
+    size_t from = buffer->len;
 
     cursor_skip(cursor, " \t\r\n");
     if (name.len == 0 || !cursor_sees(cursor, "=")) {
@@ -73,8 +73,8 @@ static const char *directives_take(struct cursor *cursor, struct bytes *room,
     cursor_skip(cursor, " \t\r\n");
     if (!cursor_sees(cursor, "\"")) {
         value = cursor_until(cursor, ", \t\r\n");
-    } else if (cursor_quoted(cursor, room)) {
-        value = span_make(room->at + from, room->len - from);
+    } else if (cursor_quoted(cursor, buffer)) {
+        value = span_make(buffer->at + from, buffer->len - from);
     } else {
         return "a closing quote is missing";
     }
@@ -92,18 +92,18 @@ static const char *directives_take(struct cursor *cursor, struct bytes *room,
     return NULL;
 }
 
-const char *directives_parse(struct span token, struct bytes *room, struct directives *directives)
+const char *directives_parse(struct span token, struct bytes *buffer, struct directives *directives)
 {
     struct cursor cursor = {.text = token};
     const char *why = NULL;
 
     *directives = (struct directives){.more_realms = false};
-    if (!bytes_reserve(room, token.len + 1)) { /* so that the values never move */
+    if (!bytes_reserve(buffer, token.len + 1)) { /* so that the values never move */
         return "out of memory";
     }
     cursor_skip(&cursor, ", \t\r\n");
     while (why == NULL && cursor.at < token.len) {
-        why = directives_take(&cursor, room, directives);
+        why = directives_take(&cursor, buffer, directives);
         cursor_skip(&cursor, ", \t\r\n");
     }
     return why;

@@ -28,9 +28,10 @@ struct directives {
     bool more_realms; /* `realm` is the first of several, which only a challenge may have */
 };
 
-/* Parse `token`, and ignore unknown directives. The values are stored in `room`. Returns NULL, or a
- * phrase that says what is wrong. If memory ran out, room->failed is set. */
-const char *directives_parse(struct span token, struct bytes *room, struct directives *directives);
+/* Parse `token`, and ignore unknown directives. The values are stored in `buffer`. Returns NULL, or
+ * a phrase that says what is wrong. If memory ran out, room->failed is set. */
+const char *directives_parse(struct span token, struct bytes *buffer,
+                             struct directives *directives);
 /* Append name="value", after a comma unless `out` is empty. */
 void directives_put_quoted(struct bytes *out, const char *name, struct span value);
 void directives_put_word(struct bytes *out, const char *name, struct span value);

@@ -83,12 +83,12 @@ static void backup_audit(struct fx *fx, struct span arguments, const char *comma
     struct span host;
     struct span port;
     struct text line;
-    char room[400];
+    char buffer[400];
 
     (void)admin_find_argument(arguments, "user", &user);
     (void)admin_find_argument(arguments, "address", &address);
     (void)text_split_address(address, &host, &port);
-    text_init(&line, room, sizeof(room));
+    text_init(&line, buffer, sizeof(buffer));
     text_str(&line, "user=");
     text_span(&line, user);
     text_str(&line, user.len > 0 ? "," : "");
@@ -98,7 +98,7 @@ static void backup_audit(struct fx *fx, struct span arguments, const char *comma
     text_str(&line, "\toperation=");
     text_str(&line, command);
     text_str(&line, allowed ? "\tresult=invoked" : "\tresult=failure");
-    fx_trace(fx, TRACE_AUDIT, !allowed, 0, 0, span_make(room, line.len));
+    fx_trace(fx, TRACE_AUDIT, !allowed, 0, 0, span_make(buffer, line.len));
 }
 
 bool server_may_operate(struct server *server, struct fx *fx, const struct input *in,
@@ -265,23 +265,23 @@ static enum err restore_feed(struct server *server, struct span piece)
     return snapshot_reader_feed(&backup->reader, piece);
 }
 
-static const char *restore_why(enum err err, char room[96])
+static const char *restore_why(enum err err, char buffer[96])
 {
     struct text text;
 
-    text_init(&text, room, 96);
+    text_init(&text, buffer, 96);
     text_str(&text, "the snapshot is incomplete or corrupt: ");
     text_str(&text, err_text(err));
-    return room;
+    return buffer;
 }
 
 static void restore_more(struct server *server, struct fx *fx, uint64_t tag, struct span piece)
 {
-    char room[96];
+    char buffer[96];
     enum err err = restore_feed(server, piece);
 
     if (err != ERR_OK) {
-        restore_fail(server, fx, tag, err == ERR_MEMORY ? 503 : 400, restore_why(err, room));
+        restore_fail(server, fx, tag, err == ERR_MEMORY ? 503 : 400, restore_why(err, buffer));
         return;
     }
     backup_answer(fx, tag, &(struct admin_reply){.status = 100, .command = "restore"});
@@ -316,13 +316,13 @@ static void restore_end(struct server *server, struct fx *fx, const struct input
 {
     struct server_backup *backup = &server->backup;
     const uint64_t tag = in->ask.tag;
-    char room[96];
+    char buffer[96];
     const char *why;
     int64_t zxid;
     enum err err = backup->begun ? snapshot_reader_end(&backup->reader, 0) : ERR_SHORT;
 
     if (err != ERR_OK) {
-        restore_fail(server, fx, tag, err == ERR_MEMORY ? 503 : 400, restore_why(err, room));
+        restore_fail(server, fx, tag, err == ERR_MEMORY ? 503 : 400, restore_why(err, buffer));
         return;
     }
     if (!server_is_serving(server)) {

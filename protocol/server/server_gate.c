@@ -262,7 +262,7 @@ static void gate_on_dialed(struct gate_step *step)
     struct span host;
     uint32_t port = gate_dial_of(server, conn, &sid, &host);
     struct gate_entry *entry = port == 0 ? NULL : gate_table_add(step->server, step->in, port);
-    char room[SASL_NAME_MAX + 2]; /* a principal that is cut is still too long for the login */
+    char buffer[SASL_NAME_MAX + 2]; /* a principal that is cut is still too long for the login */
     struct text target;
 
     if (entry == NULL) {
@@ -275,9 +275,9 @@ static void gate_on_dialed(struct gate_step *step)
     if (port == LISTENER_ELECTION) {
         bytes_raw(&entry->greeting, server->peers.hello.at, server->peers.hello.len);
     }
-    text_init(&target, room, sizeof room);
+    text_init(&target, buffer, sizeof buffer);
     sasl_peer_target(server->config.sasl_principal, host, &target);
-    if (gate_begin_login(step, entry, span_make(room, target.len))) {
+    if (gate_begin_login(step, entry, span_make(buffer, target.len))) {
         gate_on_result(step, entry,
                        sasl_peer_start(&entry->login, step->fx, bytes_span(&entry->greeting)));
     }

@@ -81,20 +81,20 @@ void server_gate_report(struct server *server, struct fx *fx, const struct gate_
                     (uint64_t)entry->port << 1 | (entry->dialed ? 1u : 0u);
     uint64_t key = rand_keyed(0, kind, entry->host, member ? (uint64_t)entry->sid : UINT64_MAX);
     struct gate_report *report = report_find(&server->gate, key, now_us);
-    char room[2048];
+    char buffer[2048];
     struct text text;
 
     if (now_us < report->quiet_until_us) {
         report->suppressed++;
         return;
     }
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     text_span(&text, reason_text(why));
     text_str(&text, ": ");
     report_where(entry, &text);
     report_detail(&result->step, &text);
     fx_trace(fx, TRACE_PEER_LOGIN, (uint64_t)entry->sid, outcome, report->suppressed,
-             span_make(room, text.len));
+             span_make(buffer, text.len));
     report->quiet_until_us = now_us + REPORT_EVERY_US;
     report->suppressed = 0;
 }

@@ -71,7 +71,7 @@ static bool boot_read_config(struct server *server, const struct input *in)
 {
     const struct file_view *file = boot_file(in, boot_base_name(server->config.config_file));
     struct span text;
-    struct bytes room;
+    struct bytes buffer;
     bool fine;
 
     if (file == NULL) {
@@ -81,10 +81,11 @@ static bool boot_read_config(struct server *server, const struct input *in)
         return boot_complain(server, file->name, "is longer than 65536 bytes");
     }
     text = file->bytes;
-    bytes_init(&room, server->mem);
-    fine = encoding_plain(&text, &room) == ERR_OK ? boot_take_config(server, file->name, text)
-                                                  : boot_complain(server, file->name, ENCODING_WHY);
-    bytes_drop(&room);
+    bytes_init(&buffer, server->mem);
+    fine = encoding_plain(&text, &buffer) == ERR_OK
+               ? boot_take_config(server, file->name, text)
+               : boot_complain(server, file->name, ENCODING_WHY);
+    bytes_drop(&buffer);
     return fine;
 }
 

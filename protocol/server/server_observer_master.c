@@ -10,10 +10,10 @@ static struct span master_address(const struct server *server, struct fx *fx)
         membership_find(server->members.ensemble.committed, server->config.own_id);
     int64_t port = server->config.observer_master_port;
     struct member_address everywhere = {.quorum = span_text("0.0.0.0:0")};
-    char room[ZAB_ADDRESS_MAX];
+    char buffer[ZAB_ADDRESS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     if (server->role != ROLE_FOLLOWING || port == 0 || own == NULL ||
         !zab_master_address(server->config.listen_on_all || own->address_count > 1
                                 ? &everywhere
@@ -21,7 +21,7 @@ static struct span master_address(const struct server *server, struct fx *fx)
                             port, &text)) {
         return span_make(NULL, 0);
     }
-    return fx_copy(fx, span_make(room, text.len));
+    return fx_copy(fx, span_make(buffer, text.len));
 }
 
 void server_admit_observers(struct server *server, struct fx *fx)

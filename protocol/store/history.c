@@ -92,19 +92,20 @@ static void history_retire(struct history *history, struct history_txn *txn)
     history_release(history, txn->block);
 }
 
-static struct history_block *history_make_block(struct history *history, size_t room, bool alone)
+static struct history_block *history_make_block(struct history *history, size_t capacity,
+                                                bool alone)
 {
     struct shared_txn *shared = NULL;
     struct history_block *block;
 
     if (alone) {
-        shared = shared_txn_make(history->mem, sizeof(*block) + room);
+        shared = shared_txn_make(history->mem, sizeof(*block) + capacity);
         block = shared == NULL ? NULL : (struct history_block *)(void *)shared->at;
     } else {
-        block = mem_get(history->mem, sizeof(*block) + room);
+        block = mem_get(history->mem, sizeof(*block) + capacity);
     }
     if (block != NULL) {
-        *block = (struct history_block){.shared = shared, .room = room};
+        *block = (struct history_block){.shared = shared, .room = capacity};
     }
     return block;
 }
@@ -120,10 +121,10 @@ static struct history_txn *history_allocate(struct history *history, size_t len)
 
     if (block == NULL || block->room - block->len < size) {
         uint64_t part = history->bytes / BLOCK_PARTS;
-        size_t room = part < BLOCK_BYTES_MAX ? (size_t)part : BLOCK_BYTES_MAX - sizeof(*block);
+        size_t capacity = part < BLOCK_BYTES_MAX ? (size_t)part : BLOCK_BYTES_MAX - sizeof(*block);
 
-        room = !alone && room / BLOCK_PARTS > size ? room : size;
-        block = history_make_block(history, room, alone);
+        capacity = !alone && capacity / BLOCK_PARTS > size ? capacity : size;
+        block = history_make_block(history, capacity, alone);
         if (block == NULL) {
             return NULL;
         }

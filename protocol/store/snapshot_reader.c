@@ -44,21 +44,21 @@ void snapshot_reader_drop(struct snapshot_reader *reader)
 
 enum err snapshot_reader_feed(struct snapshot_reader *reader, struct span piece)
 {
-    uint8_t room[UNPACK_BYTES];
+    uint8_t buffer[UNPACK_BYTES];
     enum err err = ERR_OK;
-    size_t len = sizeof(room);
+    size_t len = sizeof(buffer);
     size_t taken;
     bool done;
 
     if (reader->gunzip == NULL && reader->unsnappy == NULL) {
         return image_reader_feed(reader->image, piece, &taken, &done);
     }
-    while (err == ERR_OK && len == sizeof(room)) {
+    while (err == ERR_OK && len == sizeof(buffer)) {
         err = reader->gunzip != NULL
-                  ? gunzip_next(reader->gunzip, &piece, room, sizeof(room), &len)
-                  : unsnappy_next(reader->unsnappy, &piece, room, sizeof(room), &len);
+                  ? gunzip_next(reader->gunzip, &piece, buffer, sizeof(buffer), &len)
+                  : unsnappy_next(reader->unsnappy, &piece, buffer, sizeof(buffer), &len);
         if (err == ERR_OK && len > 0) {
-            err = image_reader_feed(reader->image, span_make(room, len), &taken, &done);
+            err = image_reader_feed(reader->image, span_make(buffer, len), &taken, &done);
         }
     }
     return err;

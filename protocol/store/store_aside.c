@@ -98,12 +98,12 @@ static void aside_put_field(struct text *text, const char *name, uint64_t value,
 static void aside_tell(struct store *store, struct fx *fx, enum file_dir dir, bool complete)
 {
     const struct store_aside *aside = &store->aside;
-    char room[ASIDE_TEXT_MAX];
+    char buffer[ASIDE_TEXT_MAX];
     char name[STORE_NAME_MAX];
     struct text text;
     struct text file;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, complete ? "state: complete\n" : "state: moving\n");
     aside_put_field(&text, "last zxid", (uint64_t)aside->last_zxid, true);
     aside_put_field(&text, "replaced by", (uint64_t)aside->zxid, true);
@@ -121,7 +121,7 @@ static void aside_tell(struct store *store, struct fx *fx, enum file_dir dir, bo
     ENSURE(!text.cut);
     text_init(&file, name, sizeof(name));
     aside_name(&file, aside->number, span_text(ASIDE_ABOUT));
-    fx_replace(fx, dir, span_make(name, file.len), span_make(room, text.len),
+    fx_replace(fx, dir, span_make(name, file.len), span_make(buffer, text.len),
                store_replace_tag(store, REPLACED_FILE));
 }
 

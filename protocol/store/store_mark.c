@@ -122,10 +122,10 @@ static bool mark_needs_note(const struct store *store)
 /* The mark's line, after the note if `noted`. The bytes belong to `fx`. */
 static struct span mark_print(struct store *store, struct fx *fx, bool noted)
 {
-    char room[NOTE_LINE_MAX + MARK_LINE_MAX];
+    char buffer[NOTE_LINE_MAX + MARK_LINE_MAX];
     struct text text;
 
-    text_init(&text, room, NOTE_LINE_MAX);
+    text_init(&text, buffer, NOTE_LINE_MAX);
     if (noted) {
         struct store_note note = mark_get_note(store);
 
@@ -133,7 +133,7 @@ static struct span mark_print(struct store *store, struct fx *fx, bool noted)
         ENSURE(!text.cut);
     }
     store->note_due = false;
-    return fx_copy(fx, span_make(room, text.len + mark_put(room + text.len, &store->mark)));
+    return fx_copy(fx, span_make(buffer, text.len + mark_put(buffer + text.len, &store->mark)));
 }
 
 static bool mark_equal(const struct store_mark *a, const struct store_mark *b)

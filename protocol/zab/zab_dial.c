@@ -61,20 +61,20 @@ static bool dial_master(struct zab_learner *learner, struct fx *fx, uint64_t now
 {
     const struct config *config = learner->deps.config;
     const struct membership *members = learner->deps.ensemble->committed;
-    char room[ZAB_ADDRESS_MAX];
+    char buffer[ZAB_ADDRESS_MAX];
     struct text address;
 
     while (learner->masters > 0) {
         const struct member *member = &members->members[learner->master_at++ % members->count];
 
         learner->masters -= 1;
-        text_init(&address, room, sizeof room);
+        text_init(&address, buffer, sizeof buffer);
         if (member->role == MEMBER_PARTICIPANT && member->sid != learner->leader &&
             zab_master_address(&member->addresses[learner->network % member->address_count],
                                config->observer_master_port, &address)) {
             learner->master = member->sid;
             learner->dial_until_us = now_us + config_dial_us(config);
-            dial(learner, fx, fx_copy(fx, span_make(room, address.len)), config_dial_us(config));
+            dial(learner, fx, fx_copy(fx, span_make(buffer, address.len)), config_dial_us(config));
             return true;
         }
     }

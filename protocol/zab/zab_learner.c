@@ -414,20 +414,20 @@ static void learner_install(struct zab_learner *learner, struct fx *fx)
 {
     int64_t presumed = store_get_presumed_zxid(learner->deps.store, learner->snap_zxid);
     int64_t replaced;
-    char room[24];
+    char buffer[24];
     struct text committed;
 
     store_install(learner->deps.store, fx);
     if (!store_sets_aside(learner->deps.store, &replaced)) {
         return;
     }
-    text_init(&committed, room, sizeof(room));
+    text_init(&committed, buffer, sizeof(buffer));
     if (presumed > 0) {
         text_str(&committed, "0x");
         text_hex(&committed, (uint64_t)presumed);
     }
     fx_trace(fx, TRACE_OVERWRITES, (uint64_t)learner->deps.sid, (uint64_t)replaced,
-             (uint64_t)learner->snap_zxid, span_make(room, committed.len));
+             (uint64_t)learner->snap_zxid, span_make(buffer, committed.len));
 }
 
 /* Parse the signature after the tree, ustring "BenWasHere". Returns the bytes consumed, or 0 if it

@@ -29,14 +29,14 @@ static struct spliced piece_packets(const struct zab_piece *piece)
 static struct zab_piece *pieces_add(struct zab_queue *queue, struct fx *fx,
                                     struct zab_pieces *pieces, size_t len)
 {
-    size_t room = len + queue->spare_bytes;
-    struct zab_piece *piece = mem_get(queue->mem, sizeof(*piece) + room);
+    size_t capacity = len + queue->spare_bytes;
+    struct zab_piece *piece = mem_get(queue->mem, sizeof(*piece) + capacity);
 
     if (piece == NULL) {
         fx->failed = true;
         return NULL;
     }
-    *piece = (struct zab_piece){.room = room};
+    *piece = (struct zab_piece){.room = capacity};
     *(pieces->last == NULL ? &pieces->first : &pieces->last->next) = piece;
     pieces->last = piece;
     return piece;

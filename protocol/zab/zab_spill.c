@@ -12,26 +12,26 @@
 
 /* ---- the files of a server ---- */
 
-static struct span spill_name(uint64_t number, char room[SPILL_NAME_MAX])
+static struct span spill_name(uint64_t number, char buffer[SPILL_NAME_MAX])
 {
     struct text text;
 
-    text_init(&text, room, SPILL_NAME_MAX);
+    text_init(&text, buffer, SPILL_NAME_MAX);
     text_str(&text, ZAB_SPILL_PREFIX);
     text_hex(&text, number);
     text_str(&text, SPILL_SUFFIX);
-    return span_make(room, text.len);
+    return span_make(buffer, text.len);
 }
 
 bool zab_spill_parse_name(struct span name, uint64_t *number)
 {
     size_t head = strlen(ZAB_SPILL_PREFIX);
     size_t tail = strlen(SPILL_SUFFIX);
-    char room[SPILL_NAME_MAX];
+    char buffer[SPILL_NAME_MAX];
 
     return name.len > head + tail &&
            text_parse_hex(span_make(name.at + head, name.len - head - tail), number) == ERR_OK &&
-           *number < SPILL_NUMBER_MAX && span_equal(name, spill_name(*number, room));
+           *number < SPILL_NUMBER_MAX && span_equal(name, spill_name(*number, buffer));
 }
 
 static struct zab_spill_file *spill_file_at(struct list *link)
@@ -83,7 +83,7 @@ void zab_spills_boot(struct zab_spills *all, struct fx *fx, const struct input *
 
 void zab_spills_sweep(struct zab_spills *all, struct fx *fx, uint64_t now_us)
 {
-    char room[SPILL_NAME_MAX];
+    char buffer[SPILL_NAME_MAX];
 
     if (list_empty(&all->unused) || all->remove_tag != 0) {
         return;
@@ -93,7 +93,7 @@ void zab_spills_sweep(struct zab_spills *all, struct fx *fx, uint64_t now_us)
         return;
     }
     all->remove_tag = spills_tag(all);
-    fx_remove(fx, DIR_DATA, spill_name(spill_file_at(all->unused.next)->number, room),
+    fx_remove(fx, DIR_DATA, spill_name(spill_file_at(all->unused.next)->number, buffer),
               all->remove_tag);
 }
 
@@ -216,7 +216,7 @@ void zab_spill_write(struct zab_spill *spill, struct fx *fx, uint64_t file_bytes
 {
     struct zab_spills *all = spill->all;
     const struct zab_spill_file *file;
-    char room[SPILL_NAME_MAX];
+    char buffer[SPILL_NAME_MAX];
 
     ENSURE(spill->write_tag == 0);
     ENSURE(spill->err == ERR_OK);
@@ -230,7 +230,7 @@ void zab_spill_write(struct zab_spill *spill, struct fx *fx, uint64_t file_bytes
     spill->file_bytes += spill->out.len;
     fx_emit(fx, (struct effect){.kind = FX_APPEND,
                                 .dir = DIR_DATA,
-                                .name = fx_copy(fx, spill_name(file->number, room)),
+                                .name = fx_copy(fx, spill_name(file->number, buffer)),
                                 .offset = file->size,
                                 .tag = spill->write_tag,
                                 .keep_free = keep_free,
@@ -252,7 +252,7 @@ static uint64_t spill_missing(const struct zab_spill *spill)
 void zab_spill_read(struct zab_spill *spill, struct fx *fx, uint64_t about)
 {
     struct zab_spill_file *file;
-    char room[SPILL_NAME_MAX];
+    char buffer[SPILL_NAME_MAX];
     uint64_t left;
 
     if (spill->read_tag != 0 || spill->err != ERR_OK || list_empty(&spill->files)) {
@@ -275,8 +275,8 @@ void zab_spill_read(struct zab_spill *spill, struct fx *fx, uint64_t about)
         about = about > spill_missing(spill) ? about : spill_missing(spill);
         spill->read_bytes = about < left ? about : left;
         spill->read_tag = spills_tag(spill->all);
-        fx_read(fx, DIR_DATA, spill_name(file->number, room), spill->read_offset, spill->read_bytes,
-                spill->read_tag);
+        fx_read(fx, DIR_DATA, spill_name(file->number, buffer), spill->read_offset,
+                spill->read_bytes, spill->read_tag);
     }
 }
 

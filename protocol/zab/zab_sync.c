@@ -30,18 +30,18 @@ static void sync_trace(struct fx *fx, const struct zab_peer *peer, enum sync_mod
 static void sync_head(const struct zab_leader *leader, struct zab_peer *peer, struct fx *fx,
                       enum packet_type type, int64_t zxid)
 {
-    char room[LINEAGE_TEXT_MAX];
+    char buffer[LINEAGE_TEXT_MAX];
     struct text lineage;
     struct bytes *out;
 
     ENSURE(peer->phase == ZAB_PEER_ACKED || peer->phase == ZAB_PEER_SCAN);
     ENSURE(!peer->scan_decided); /* a learner is sent one DIFF, TRUNC or SNAP */
-    text_init(&lineage, room, sizeof(room));
+    text_init(&lineage, buffer, sizeof(buffer));
     store_print_lineage(leader->deps.store, fx, !leader->observer_master, &lineage);
     peer->mode = type == PACKET_DIFF ? SYNC_DIFF : type == PACKET_TRUNC ? SYNC_TRUNC : SYNC_SNAP;
     sync_trace(fx, peer, peer->mode);
     out = fx_out(fx);
-    wire_packet_put(out, type, zxid, span_make(room, lineage.len));
+    wire_packet_put(out, type, zxid, span_make(buffer, lineage.len));
     if (peer->wire.paused) {
         zab_peer_send_ahead(peer, fx, out);
     } else {

@@ -14,15 +14,15 @@
 static void twin_trace(const struct zab_leader *leader, struct fx *fx, const struct zab_peer *first,
                        const struct zab_peer *second)
 {
-    char room[2 * ZAB_FIGURES_ADDRESS_MAX + 8];
+    char buffer[2 * ZAB_FIGURES_ADDRESS_MAX + 8];
     struct text text;
 
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     text_span(&text, span_make(first->figures.address, first->figures.address_len));
     text_str(&text, " and ");
     text_span(&text, span_make(second->figures.address, second->figures.address_len));
     fx_trace(fx, TRACE_SAME_ID, (uint64_t)second->sid, leader->listener, 0,
-             span_make(room, text.len));
+             span_make(buffer, text.len));
 }
 
 static struct zab_peer *twin_find(const struct zab_leader *leader, const struct zab_peer *peer)

@@ -62,29 +62,29 @@ static void print_violations(const struct campaign_byzantine *sum)
 /* The row CAMPAIGN_ROWS is the heading, and the column CAMPAIGN_NO_TRIAL has the names of the
  * rows. */
 static int format_cell(const struct campaign_byzantine *sum, uint32_t row, uint32_t effect,
-                       char *room)
+                       char *buffer)
 {
     if (row == CAMPAIGN_ROWS) {
-        return snprintf(room, CELL_BYTES, "%s",
+        return snprintf(buffer, CELL_BYTES, "%s",
                         effect == CAMPAIGN_NO_TRIAL ? "behaviour" : campaign_columns[effect].name);
     }
     if (effect == CAMPAIGN_NO_TRIAL) {
-        return snprintf(room, CELL_BYTES, "%s", campaign_row_name(row));
+        return snprintf(buffer, CELL_BYTES, "%s", campaign_row_name(row));
     }
     if (sum->cells[row][effect].count == 0) {
-        return snprintf(room, CELL_BYTES, "-");
+        return snprintf(buffer, CELL_BYTES, "-");
     }
-    return snprintf(room, CELL_BYTES, "%llu (%llu)", (llu)sum->cells[row][effect].count,
+    return snprintf(buffer, CELL_BYTES, "%llu (%llu)", (llu)sum->cells[row][effect].count,
                     (llu)sum->cells[row][effect].seed);
 }
 
 static int column_width(const struct campaign_byzantine *sum, uint32_t effect)
 {
-    char room[CELL_BYTES];
-    int width = format_cell(sum, CAMPAIGN_ROWS, effect, room);
+    char buffer[CELL_BYTES];
+    int width = format_cell(sum, CAMPAIGN_ROWS, effect, buffer);
 
     for (uint32_t row = 0; row < CAMPAIGN_ROWS; row++) {
-        int len = campaign_shows_row(sum, row) ? format_cell(sum, row, effect, room) : 0;
+        int len = campaign_shows_row(sum, row) ? format_cell(sum, row, effect, buffer) : 0;
 
         width = len > width ? len : width;
     }
@@ -93,14 +93,14 @@ static int column_width(const struct campaign_byzantine *sum, uint32_t effect)
 
 static void print_row(const struct campaign_byzantine *sum, uint32_t row)
 {
-    char room[CELL_BYTES];
+    char buffer[CELL_BYTES];
 
-    (void)format_cell(sum, row, CAMPAIGN_NO_TRIAL, room);
-    printf("%-*s", column_width(sum, CAMPAIGN_NO_TRIAL), room);
+    (void)format_cell(sum, row, CAMPAIGN_NO_TRIAL, buffer);
+    printf("%-*s", column_width(sum, CAMPAIGN_NO_TRIAL), buffer);
     for (uint32_t effect = CAMPAIGN_NEVER_FIRED; effect < CAMPAIGN_EFFECTS; effect++) {
         if (campaign_shows_column(sum, effect)) {
-            (void)format_cell(sum, row, effect, room);
-            printf("  %*s", column_width(sum, effect), room);
+            (void)format_cell(sum, row, effect, buffer);
+            printf("  %*s", column_width(sum, effect), buffer);
         }
     }
     printf("\n");
@@ -108,14 +108,14 @@ static void print_row(const struct campaign_byzantine *sum, uint32_t row)
 
 static void print_table(const struct campaign_byzantine *sum, const char *world)
 {
-    char room[CAMPAIGN_SENTENCE_BYTES];
+    char buffer[CAMPAIGN_SENTENCE_BYTES];
     struct text method;
 
-    text_init(&method, room, sizeof(room));
+    text_init(&method, buffer, sizeof(buffer));
     campaign_put_method(sum, &method);
     text_str(&method, " Each cell has the number of runs, and the first seed in parentheses.");
     printf("\n");
-    print_wrapped(room);
+    print_wrapped(buffer);
     printf("\n");
     print_row(sum, CAMPAIGN_ROWS);
     for (uint32_t row = 0; row < CAMPAIGN_ROWS; row++) {
@@ -136,7 +136,7 @@ static void print_table(const struct campaign_byzantine *sum, const char *world)
 void campaign_byzantine_print(const struct campaign_report *report)
 {
     const struct campaign_byzantine *sum = &report->byzantine;
-    char room[CAMPAIGN_SENTENCE_BYTES];
+    char buffer[CAMPAIGN_SENTENCE_BYTES];
     struct text verdict;
 
     if (!campaign_byzantine_applies(sum)) {
@@ -150,7 +150,7 @@ void campaign_byzantine_print(const struct campaign_report *report)
     if (sum->tried > 0) {
         print_table(sum, report->world);
     }
-    text_init(&verdict, room, sizeof(room));
+    text_init(&verdict, buffer, sizeof(buffer));
     text_str(&verdict, "Verdict: ");
     campaign_put_verdict(report, &verdict);
     printf("\n");
@@ -159,7 +159,7 @@ void campaign_byzantine_print(const struct campaign_report *report)
             "The messages of programs are opaque, so the behaviours that alter, replay or "
             "withhold single messages do not apply.");
     }
-    print_wrapped(room);
+    print_wrapped(buffer);
 }
 
 /* ---- JSON ---- */

@@ -40,10 +40,10 @@ static bool has_finding(const struct campaign_outcome *outcome)
     return campaign_is_finding(outcome) && !outcome->at_end;
 }
 
-static bool play(void *context, uint64_t task, void *room)
+static bool play(void *context, uint64_t task, void *buffer)
 {
     const struct job *job = context;
-    struct slot *slot = room;
+    struct slot *slot = buffer;
     struct random_ask ask = job->settings->ask;
     struct mem_heap heap;
     struct bytes text;
@@ -86,12 +86,12 @@ static void join_kind(struct calibration *sum, const struct event_kind *more)
 }
 
 /* A run that fails has still shown something. The worlds report an invalid file themselves. */
-static bool take(void *context, uint64_t task, void *room, const char *death)
+static bool take(void *context, uint64_t task, void *buffer, const char *death)
 {
     const struct job *job = context;
     const struct known_findings *known = &job->settings->known;
     struct calibration_result *result = job->result;
-    struct slot *slot = room;
+    struct slot *slot = buffer;
 
     if (death != NULL) {
         memset(slot, 0, sizeof(*slot));

@@ -100,7 +100,7 @@ static void take_report(const struct round *round, const struct run *run,
     campaign_put_title(slot->failure.name, &slot->story, slot->failure.title);
 }
 
-static bool play(void *context, uint64_t task, void *room)
+static bool play(void *context, uint64_t task, void *buffer)
 {
     const struct round *round = context;
     struct scenario *nearby =
@@ -109,7 +109,7 @@ static bool play(void *context, uint64_t task, void *room)
     struct run *run = world == NULL ? NULL : run_make(world);
     struct run_options options = {.stop_at_failure = true};
     struct run_report report = {0};
-    struct slot *slot = room;
+    struct slot *slot = buffer;
 
     *slot = (struct slot){.failure = {.result = RUN_INVALID, .title = "it could not be run"}};
     if (run != NULL) {
@@ -170,11 +170,11 @@ static void show_progress(struct round *round, uint64_t done)
     }
 }
 
-static bool take(void *context, uint64_t task, void *room, const char *death)
+static bool take(void *context, uint64_t task, void *buffer, const char *death)
 {
     struct round *round = context;
     struct confirmation *result = round->result;
-    struct slot *slot = room;
+    struct slot *slot = buffer;
 
     if (death != NULL) {
         *slot = (struct slot){.failure.result = RUN_DEFECT};

@@ -14,9 +14,9 @@ struct command {
     char at[COMMAND_BYTES];
 };
 
-static void put_run(const char *file, struct command *room, struct text *command)
+static void put_run(const char *file, struct command *buffer, struct text *command)
 {
-    text_init(command, room->at, sizeof(room->at));
+    text_init(command, buffer->at, sizeof(buffer->at));
     text_format(command, "%s ", cli_again("run"));
     cli_shell_word(command, file);
 }
@@ -28,26 +28,26 @@ static const char *file_of(const struct confirm_ask *ask, const struct confirmat
 }
 
 static const char *command_for(const struct confirm_ask *ask, const struct confirmation *result,
-                               const struct confirm_failure *failure, struct command *room)
+                               const struct confirm_failure *failure, struct command *buffer)
 {
     struct text command;
 
-    put_run(file_of(ask, result, failure), room, &command);
+    put_run(file_of(ask, result, failure), buffer, &command);
     if (failure->number > 0) {
         text_format(&command, " --nearby %llu", (llu)failure->number);
     }
-    return room->at;
+    return buffer->at;
 }
 
 static const char *command_for_more(const struct confirm_ask *ask,
-                                    const struct confirmation *result, struct command *room)
+                                    const struct confirmation *result, struct command *buffer)
 {
     struct text command;
 
-    put_run(ask->scenario->file, room, &command);
+    put_run(ask->scenario->file, buffer, &command);
     text_format(&command, "%s --nearby %llu..%llu", ask->known_options, (llu)result->last + 1,
                 ((llu)result->last + 1) * (MORE_WORLDS + 1));
-    return room->at;
+    return buffer->at;
 }
 
 /* A world in which the check judged nothing could not have failed. */

@@ -31,10 +31,10 @@ void explore_put_remaining(const struct explore_stage *stage, struct text *text)
 
 static void show(const struct explore_stage *stage, uint32_t depth)
 {
-    char room[40] = "";
+    char buffer[40] = "";
     struct text remaining;
 
-    text_init(&remaining, room, sizeof(room));
+    text_init(&remaining, buffer, sizeof(buffer));
     if (stage->done > 0) {
         text_str(&remaining, ", ");
         explore_put_remaining(stage, &remaining);
@@ -44,7 +44,8 @@ static void show(const struct explore_stage *stage, uint32_t depth)
             depth == 1 ? "single faults" : "pairs",
             (unsigned long long)(stage->done * 100 / stage->units),
             (unsigned long long)stage->tally.runs,
-            (unsigned long long)(stage->tally.runs - stage->tally.outcomes[EXPLORE_PASSED]), room);
+            (unsigned long long)(stage->tally.runs - stage->tally.outcomes[EXPLORE_PASSED]),
+            buffer);
 }
 
 /* ---- adding up ---- */

@@ -271,7 +271,7 @@ static bool save(const struct explore_search *search, struct shown *shown)
 static void print_finding(FILE *out, const struct explore_search *search, const struct shown *shown)
 {
     const struct explore_finding *finding = shown->finding;
-    char room[PATH_MAX + 64];
+    char buffer[PATH_MAX + 64];
     struct text text;
 
     fprintf(out, "  %s, in %llu %s: ", outcome_words[finding->outcome], ULL(finding->runs),
@@ -284,18 +284,18 @@ static void print_finding(FILE *out, const struct explore_search *search, const 
         fprintf(out, "%s: %s\n", shown->found.check, shown->found.why);
     }
     for (uint32_t i = 0; i < finding->depth; i++) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         explore_describe(search->explore, &finding->faults[i], &text);
-        fprintf(out, "    %s %s\n", i == 0 ? "with" : " and", room);
+        fprintf(out, "    %s %s\n", i == 0 ? "with" : " and", buffer);
     }
     if (finding->depth == 0) {
         fprintf(out, "    with the ending alone, without an extra fault\n");
     }
     cli_story_print(out, &shown->story, CLI_STORY_REST);
     if (shown->path[0] != 0) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         cli_shell_word(&text, shown->path);
-        fprintf(out, "    again: %s %s\n", cli_again("run"), room);
+        fprintf(out, "    again: %s %s\n", cli_again("run"), buffer);
     }
 }
 
@@ -312,12 +312,12 @@ static void json_finding(struct json *json, const struct explore_search *search,
     json_put_str(json, "why", shown->found.why);
     json_put_list(json, "faults");
     for (uint32_t i = 0; i < finding->depth; i++) {
-        char room[512];
+        char buffer[512];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         explore_describe(search->explore, &finding->faults[i], &text);
-        json_put_str(json, NULL, room);
+        json_put_str(json, NULL, buffer);
     }
     json_list_end(json);
     cli_story_json(json, &shown->story);
@@ -541,16 +541,16 @@ static void put_next(const struct explore_search *search, const struct closing *
 static void print_closing(const struct explore_search *search, const struct explore_tally *sum,
                           const struct verdict *verdict, const char *first_saved)
 {
-    char room[CLI_TESTED_BYTES + 2 * PATH_MAX];
+    char buffer[CLI_TESTED_BYTES + 2 * PATH_MAX];
     const struct closing closing = {.verdict = verdict,
                                     .evidence = &sum->evidence,
                                     .worlds = sum->runs,
                                     .failed = sum->outcomes[EXPLORE_VIOLATED],
                                     .interrupted = search->end == EXPLORE_INTERRUPTED,
-                                    .next = room};
+                                    .next = buffer};
     struct text next;
 
-    text_init(&next, room, sizeof(room));
+    text_init(&next, buffer, sizeof(buffer));
     if (first_saved[0] != 0) {
         text_format(&next, "%s ", cli_again("run"));
         cli_shell_word(&next, first_saved);

@@ -21,7 +21,7 @@
 /* ---- reading ---- */
 
 /* Returns the cause of a failure, or NULL. It never waits for a pipe or a device. */
-static const char *read_small(const char *path, uint8_t *room, struct span *text)
+static const char *read_small(const char *path, uint8_t *buffer, struct span *text)
 {
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     struct stat status;
@@ -36,20 +36,20 @@ static const char *read_small(const char *path, uint8_t *room, struct span *text
     } else if (status.st_size > GENOME_FILE_BYTES) {
         error = "a corpus file has at most 64 KiB";
     } else {
-        len = read(fd, room, GENOME_FILE_BYTES);
+        len = read(fd, buffer, GENOME_FILE_BYTES);
         error = len < 0 ? strerror(errno) : NULL;
     }
     close(fd);
-    *text = span_make(room, len < 0 ? 0 : (size_t)len);
+    *text = span_make(buffer, len < 0 ? 0 : (size_t)len);
     return error;
 }
 
 static bool read_file(const char *path, struct genome_file *file, struct text *why)
 {
-    uint8_t room[GENOME_FILE_BYTES];
+    uint8_t buffer[GENOME_FILE_BYTES];
     char guest[GENOME_NAME_BYTES];
     struct span text = {0};
-    const char *error = read_small(path, room, &text);
+    const char *error = read_small(path, buffer, &text);
 
     if (error != NULL) {
         text_str(why, error);
@@ -68,13 +68,13 @@ static bool read_file(const char *path, struct genome_file *file, struct text *w
 
 static void warn_skipped(struct guided_corpus *corpus, const char *path, const char *why)
 {
-    char room[PATH_BYTES];
+    char buffer[PATH_BYTES];
     struct text name;
 
     if (corpus->skipped++ < WARNINGS_MAX) {
-        text_init(&name, room, sizeof(room));
+        text_init(&name, buffer, sizeof(buffer));
         text_quoted(&name, span_text(path));
-        fprintf(cli_message(), "%s: warning: skipped: %s\n", room, why);
+        fprintf(cli_message(), "%s: warning: skipped: %s\n", buffer, why);
     }
 }
 
@@ -103,13 +103,13 @@ static void add_file(struct guided_corpus *corpus, const struct random_ask *ask,
                      struct bytes *text)
 {
     struct genome_file *file = &corpus->files[corpus->count];
-    char room[300];
+    char buffer[300];
     struct text why;
     uint64_t hash;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (!read_file(path, file, &why)) {
-        warn_skipped(corpus, path, room);
+        warn_skipped(corpus, path, buffer);
         return;
     }
     hash = genome_write(&file->genome, ask, text, NULL);

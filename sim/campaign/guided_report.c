@@ -256,15 +256,15 @@ static void print_summary(const struct guided_report *report)
 
     for (uint32_t i = 0; i < sum->kind_count; i++) {
         const char *file = report->findings[i].shrunk;
-        char room[4 * sizeof(sum->kinds[i].file)];
+        char buffer[4 * sizeof(sum->kinds[i].file)];
         struct text word;
 
         printf("%8llu  %s (first: world %llu)\n", (unsigned long long)sum->kinds[i].count,
                sum->kinds[i].name, (unsigned long long)sum->kinds[i].first_seed);
         if (sum->kinds[i].file[0] != 0) {
-            text_init(&word, room, sizeof(room));
+            text_init(&word, buffer, sizeof(buffer));
             cli_shell_word(&word, file[0] != 0 ? file : sum->kinds[i].file);
-            printf("          %s %s\n", cli_again("run"), room);
+            printf("          %s %s\n", cli_again("run"), buffer);
         }
     }
     printf("fuzz --guided %s: %llu world%s (%llu from the corpus), %llu finding%s, ", sum->world,

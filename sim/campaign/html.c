@@ -82,9 +82,10 @@ bool campaign_html_ready(const char *path)
     return cli_can_write(path) && cli_can_fill(folder);
 }
 
-static void path_of(const struct page *page, const struct example *example, char *room, size_t size)
+static void path_of(const struct page *page, const struct example *example, char *buffer,
+                    size_t size)
 {
-    snprintf(room, size, "%s/%s.scn", page->folder, example->name);
+    snprintf(buffer, size, "%s/%s.scn", page->folder, example->name);
 }
 
 static void list_examples(struct page *page)
@@ -233,7 +234,7 @@ static void put_scenario(const struct page *page, const struct example *example)
 static void put_head(const struct page *page)
 {
     const struct campaign_report *report = page->report;
-    char room[CAMPAIGN_SENTENCE_BYTES];
+    char buffer[CAMPAIGN_SENTENCE_BYTES];
     struct text verdict;
     FILE *out = page->out;
 
@@ -244,10 +245,10 @@ static void put_head(const struct page *page)
     put_text(out, campaign_guest()->name);
     fprintf(out, "</title>\n<style>\n%s</style></head><body>\n<h1>Byzantine fuzzing of ", style);
     put_text(out, campaign_guest()->name);
-    text_init(&verdict, room, sizeof(room));
+    text_init(&verdict, buffer, sizeof(buffer));
     campaign_put_verdict(report, &verdict);
     fprintf(out, "</h1>\n<p class=\"verdict%s\">%s%s</p>\n",
-            report->found > 0 || report->broken ? " failed" : "", room,
+            report->found > 0 || report->broken ? " failed" : "", buffer,
             report->broken || report->interrupted || report->timed_out
                 ? " The campaign is INCOMPLETE: some of its seeds were not run."
                 : "");
@@ -303,17 +304,17 @@ static void put_row(const struct page *page, uint32_t row)
 static void put_table(const struct page *page)
 {
     const struct campaign_byzantine *sum = &page->report->byzantine;
-    char room[CAMPAIGN_SENTENCE_BYTES];
+    char buffer[CAMPAIGN_SENTENCE_BYTES];
     struct text method;
 
-    text_init(&method, room, sizeof(room));
+    text_init(&method, buffer, sizeof(buffer));
     campaign_put_method(sum, &method);
     fprintf(page->out,
             "<h2>Behaviour and outcome</h2>\n<p>%s Each cell has the number of runs and an "
             "example: a shrunk <em>scenario</em> if the run failed, or else the whole "
             "<em>world</em>. Its <em>page</em> steps through the run.</p>\n"
             "<div class=\"wide\"><table><tr><th class=\"left\">behaviour</th>",
-            room);
+            buffer);
     for (uint32_t effect = CAMPAIGN_NEVER_FIRED; effect < CAMPAIGN_EFFECTS; effect++) {
         if (campaign_shows_column(sum, effect)) {
             fprintf(page->out, "<th>%s</th>", campaign_columns[effect].name);

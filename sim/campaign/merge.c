@@ -183,10 +183,10 @@ static void take_probes(const struct json_value *list, campaign_probes *probes)
 static bool member_is(const struct json_value *object, const char *name, const char *word)
 {
     const struct json_value value = json_member(object, name);
-    char room[CAMPAIGN_WORLD_BYTES];
+    char buffer[CAMPAIGN_WORLD_BYTES];
 
-    cli_json_text(&value, room, sizeof(room));
-    return word != NULL && strcmp(room, word) == 0;
+    cli_json_text(&value, buffer, sizeof(buffer));
+    return word != NULL && strcmp(buffer, word) == 0;
 }
 
 static struct campaign_cell cell_of(const struct json_value *item)
@@ -648,7 +648,7 @@ static bool merge_file(struct merge *merge, const char *path, campaign_probes *p
 {
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
     char *line = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
     ssize_t len;
     bool good = true;
 
@@ -658,7 +658,7 @@ static bool merge_file(struct merge *merge, const char *path, campaign_probes *p
     }
     merge->path = path;
     merge->line = 0;
-    while (good && (len = getline(&line, &room, file)) > 0) {
+    while (good && (len = getline(&line, &capacity, file)) > 0) {
         merge->line++;
         len -= line[len - 1] == '\n' ? 1 : 0;
         good = merge_line(merge, span_make(line, (size_t)len), probes);
@@ -692,13 +692,13 @@ static uint64_t merge_missing(const struct merge *merge)
 int campaign_merge(const struct campaign_settings *settings)
 {
     const size_t size = campaign_guest()->probe_count;
-    void *room = calloc(2 * size + 1, sizeof(campaign_probes));
-    campaign_probes *sums = room;
+    void *buffer = calloc(2 * size + 1, sizeof(campaign_probes));
+    campaign_probes *sums = buffer;
     struct others others = {0};
     struct merge merge = {.sum = {.probes = sums, .others = &others},
                           .interrupted = calloc(1, sizeof(struct campaign_report))};
     int result = CLI_USAGE;
-    bool good = room != NULL && merge.interrupted != NULL;
+    bool good = buffer != NULL && merge.interrupted != NULL;
 
     for (uint32_t i = 0; good && i < settings->file_count; i++) {
         good = merge_file(&merge, settings->files[i], sums + size);
@@ -728,6 +728,6 @@ int campaign_merge(const struct campaign_settings *settings)
     free(merge.interrupted);
     free(merge.ranges);
     free(merge.seen);
-    free(room);
+    free(buffer);
     return result;
 }

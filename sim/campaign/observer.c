@@ -124,7 +124,7 @@ static struct event_kind *kind_of_event(struct observer *observer, struct sim_ev
     const uint32_t known = observer->learned->kind_count;
     struct first_file file = {0};
     char name[EVENT_WORDS_BYTES];
-    char room[EVENT_WORDS_BYTES];
+    char buffer[EVENT_WORDS_BYTES];
     enum event_class class;
     struct effect effect;
     struct text words;
@@ -137,10 +137,10 @@ static struct event_kind *kind_of_event(struct observer *observer, struct sim_ev
         effect.name = span_text(name);
         event.effect = &effect;
     }
-    text_init(&words, room, sizeof(room));
+    text_init(&words, buffer, sizeof(buffer));
     class = event_words_put(observer->run, &event, &words);
     if (class != EVENT_CLASSES && !words.cut) {
-        file.kind = calibration_kind(observer->learned, class, room);
+        file.kind = calibration_kind(observer->learned, class, buffer);
     }
     if (class == EVENT_FILE && observer->learned->kind_count > known) {
         observer->files[observer->file_count++] = file;

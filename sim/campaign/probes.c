@@ -5,11 +5,11 @@
 #include <string.h>
 
 /* The name of a probe, and why it need not be reached, or NULL. */
-static const char *probe_name(uint32_t probe, char *room, size_t size)
+static const char *probe_name(uint32_t probe, char *buffer, size_t size)
 {
     struct text text;
 
-    text_init(&text, room, size);
+    text_init(&text, buffer, size);
     return campaign_guest()->probe(probe, &text);
 }
 

@@ -2,9 +2,9 @@
 
 #include "command/command.h"
 
-void campaign_options_print(const struct campaign_settings *settings, char *text, size_t room)
+void campaign_options_print(const struct campaign_settings *settings, char *text, size_t capacity)
 {
-    FILE *out = fmemopen(text, room, "w");
+    FILE *out = fmemopen(text, capacity, "w");
 
     text[0] = 0;
     if (out == NULL) {

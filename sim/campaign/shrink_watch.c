@@ -78,10 +78,10 @@ struct slot {
     uint64_t rest[];
 };
 
-static bool work(void *context, uint64_t task, void *room)
+static bool work(void *context, uint64_t task, void *buffer)
 {
     const struct batch *batch = context;
-    struct slot *slot = room;
+    struct slot *slot = buffer;
     uint64_t start_us = cli_cpu_us();
 
     slot->good = batch->tasks->work(batch->tasks->context, (uint32_t)task, slot->rest);
@@ -89,10 +89,10 @@ static bool work(void *context, uint64_t task, void *room)
     return true;
 }
 
-static bool take(void *context, uint64_t task, void *room, const char *death)
+static bool take(void *context, uint64_t task, void *buffer, const char *death)
 {
     struct batch *batch = context;
-    const struct slot *slot = room;
+    const struct slot *slot = buffer;
 
     batch->watch->workers_us += death == NULL ? slot->cpu_us : 0;
     if (batch->tasks->results != NULL) {

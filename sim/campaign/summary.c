@@ -65,18 +65,18 @@ bool campaign_shard_take(const struct campaign_shard *shard, uint64_t *first, ui
 
 void campaign_name_json(struct json *json, const char *name, bool lost)
 {
-    char room[CAMPAIGN_NAME_BYTES + sizeof(CAMPAIGN_LOSS_IN_JSON)];
+    char buffer[CAMPAIGN_NAME_BYTES + sizeof(CAMPAIGN_LOSS_IN_JSON)];
 
     if (lost && strncmp(name, CAMPAIGN_LOSS, strlen(CAMPAIGN_LOSS)) == 0) {
-        snprintf(room, sizeof(room), CAMPAIGN_LOSS_IN_JSON "%s", name + strlen(CAMPAIGN_LOSS));
-        name = room;
+        snprintf(buffer, sizeof(buffer), CAMPAIGN_LOSS_IN_JSON "%s", name + strlen(CAMPAIGN_LOSS));
+        name = buffer;
     }
     json_put_str(json, "check", name);
 }
 
-void campaign_options_again(const char *world, uint32_t only, char *room)
+void campaign_options_again(const char *world, uint32_t only, char *buffer)
 {
-    snprintf(room, CAMPAIGN_AGAIN_BYTES, "%s%s%s", world,
+    snprintf(buffer, CAMPAIGN_AGAIN_BYTES, "%s%s%s", world,
              only == CAMPAIGN_ROW_SEVERAL ? "" : " --only ", campaign_only_name(only));
 }
 
@@ -122,18 +122,18 @@ void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
 void campaign_kind_print_replay(FILE *out, const struct campaign_report *report,
                                 const struct campaign_kind *kind)
 {
-    char room[COMMAND_BYTES];
+    char buffer[COMMAND_BYTES];
     struct text command;
 
     if (kind->file[0] != 0) {
         fprintf(out, "  saved: %s%s\n", kind->file,
                 kind->rough ? " (shrinking was stopped; the file may not be minimal)" : "");
     }
-    text_init(&command, room, sizeof(room));
+    text_init(&command, buffer, sizeof(buffer));
     put_timeline(report, kind, &command);
     if (command.len > 0) {
-        fprintf(out, "  timeline: %s\n", room);
-        cli_stacks_advise(out, &kind->story, room);
+        fprintf(out, "  timeline: %s\n", buffer);
+        cli_stacks_advise(out, &kind->story, buffer);
     }
 }
 
@@ -290,7 +290,7 @@ static void put_next(const struct campaign_report *report, const struct campaign
 static void print_closing(const struct campaign_report *report,
                           const struct campaign_settings *settings, const struct verdict *verdict)
 {
-    char room[COMMAND_BYTES + CAMPAIGN_WORLD_BYTES];
+    char buffer[COMMAND_BYTES + CAMPAIGN_WORLD_BYTES];
     const uint32_t sheltered = random_sheltered_servers(&settings->ask);
     struct closing closing = {.verdict = verdict,
                               .evidence = &report->evidence,
@@ -300,7 +300,7 @@ static void print_closing(const struct campaign_report *report,
                               .pairs = hardness_pairs(&report->hardness).all,
                               .pairs_tried = hardness_pairs(&report->hardness).tried,
                               .interrupted = stop_asked(),
-                              .next = room};
+                              .next = buffer};
     struct text next;
 
     for (uint32_t i = 0; i < report->byzantine.group_count; i++) {
@@ -316,7 +316,7 @@ static void print_closing(const struct campaign_report *report,
     if (sheltered > 0 && random_asks_for_host_faults(&settings->ask)) {
         closing.sheltered = sheltered;
     }
-    text_init(&next, room, sizeof(room));
+    text_init(&next, buffer, sizeof(buffer));
     put_next(report, settings, verdict->exit_code == CLI_OK, &next);
     closing_print(&closing);
 }
@@ -566,7 +566,7 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
 static void json_failure(struct json *json, const struct campaign_report *report,
                          const struct campaign_kind *kind)
 {
-    char room[COMMAND_BYTES];
+    char buffer[COMMAND_BYTES];
     struct text command;
 
     json_put_str(json, "kind",
@@ -591,9 +591,9 @@ static void json_failure(struct json *json, const struct campaign_report *report
         cli_story_json(json, kind->shrunk);
         json_map_end(json);
     }
-    text_init(&command, room, sizeof(room));
+    text_init(&command, buffer, sizeof(buffer));
     put_timeline(report, kind, &command);
-    json_put_str(json, "timeline", room);
+    json_put_str(json, "timeline", buffer);
 }
 
 static void json_group(struct json *json, const struct campaign_report *report,

@@ -80,8 +80,8 @@ void campaign_probes_json(struct json *json, const campaign_probes *probes);
 #define CAMPAIGN_LOSS_IN_JSON "lost to a liar: "
 /* Write the name of a failure as the member "check". */
 void campaign_name_json(struct json *json, const char *name, bool lost);
-/* The options `world`, with --only if it is needed. `room` has CAMPAIGN_AGAIN_BYTES. */
-void campaign_options_again(const char *world, uint32_t only, char *room);
+/* The options `world`, with --only if it is needed. `buffer` has CAMPAIGN_AGAIN_BYTES. */
+void campaign_options_again(const char *world, uint32_t only, char *buffer);
 
 /* Print the story of the first world of a kind. */
 void campaign_kind_print_story(FILE *out, const struct campaign_report *report,

@@ -360,12 +360,12 @@ const char *campaign_put_title_with(const char *name, const struct run_story *st
 const char *campaign_put_title(const char *name, const struct run_story *story,
                                char title[CAMPAIGN_TITLE_BYTES])
 {
-    char room[RUN_STORY_FRAME_BYTES];
+    char buffer[RUN_STORY_FRAME_BYTES];
     struct text frame;
 
-    text_init(&frame, room, sizeof(room));
+    text_init(&frame, buffer, sizeof(buffer));
     demangle_put(&frame, story->frame);
-    return campaign_put_title_with(name, story, room, title);
+    return campaign_put_title_with(name, story, buffer, title);
 }
 
 bool campaign_same_group(const struct run_story *one, const struct run_story *other)
@@ -649,17 +649,17 @@ bool campaign_faulty_fits(const struct random_ask *ask)
 static void refuse_kind(const char *option, struct span word)
 {
     const char *known[KIND_WORDS_MAX + 1];
-    char room[200];
+    char buffer[200];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (kind_word_explain(campaign_maker(), word, &why)) {
-        cli_error(option, room);
+        cli_error(option, buffer);
         return;
     }
     kind_words_list(campaign_maker(), known);
-    snprintf(room, sizeof(room), "%.*s", (int)word.len, (const char *)word.at);
-    cli_unknown(option, room, known);
+    snprintf(buffer, sizeof(buffer), "%.*s", (int)word.len, (const char *)word.at);
+    cli_unknown(option, buffer, known);
 }
 
 bool campaign_kinds_parse(const char *option, const char *list, kind_set *kinds)

@@ -49,10 +49,10 @@ static struct input input_like(const struct adapter *adapter, enum in_kind kind)
 static void report(struct adapter *adapter, enum message_verdict verdict, const char *why,
                    struct span line)
 {
-    char room[400];
+    char buffer[400];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text,
                 "%s has printed a line that %s: ", sim_name(adapter->run->sim, adapter->process),
                 why);
@@ -60,7 +60,7 @@ static void report(struct adapter *adapter, enum message_verdict verdict, const 
                 span_make(line.at, line.len < LINE_SHOWN_BYTES ? line.len : LINE_SHOWN_BYTES));
     text_str(&text, line.len > LINE_SHOWN_BYTES ? "..." : "");
     fx_trace(adapter->fx, CLUSTER_TRACE_WRONG, verdict == MESSAGE_WRONG_ECHO, 0, 0,
-             span_make(room, text.len));
+             span_make(buffer, text.len));
 }
 
 static void note_error(struct adapter *adapter, const struct message *message,
@@ -308,16 +308,16 @@ static void take_line(struct adapter *adapter, struct span line)
 {
     enum message_verdict verdict = MESSAGE_WRONG;
     struct message message;
-    char room[200];
+    char buffer[200];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (message_parse(line, &message, &why)) {
         verdict = is_client(adapter) ? client_take(adapter, &message, &why)
                                      : node_take(adapter, &message, line, &why);
     }
     if (verdict != MESSAGE_GOOD) {
-        report(adapter, verdict, room, line);
+        report(adapter, verdict, buffer, line);
     }
 }
 

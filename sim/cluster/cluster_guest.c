@@ -367,23 +367,23 @@ static enum sim_verdict tap(struct guest_run *run, const struct sim_event *event
 static void finish(struct guest_run *run)
 {
     uint32_t node = guest_set_next(&cluster_run(run)->starting, 0);
-    char room[240];
+    char buffer[240];
     struct text why;
 
     if (cluster_run(run)->maelstrom) {
         guest_report_traffic(run, traffic_measure(run));
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (!cluster_is_formed(run, &why) && guest_calm_us(run) > TIMEOUT_USUAL_US) {
         text_str(&why, ", so the cluster was never formed; --trace messages shows its output");
-        guest_warn(run, "not-formed", span_make(room, why.len));
+        guest_warn(run, "not-formed", span_make(buffer, why.len));
     } else if (node != SIM_NONE && sim_is_up(run->sim, node) &&
                guest_calm_us(run) > TIMEOUT_USUAL_US) {
         text_format(&why,
                     "%s has not answered `init` or `topology`, so it got no other message; "
                     "a node must flush its standard output after each line, because that is a pipe",
                     sim_name(run->sim, node));
-        guest_warn(run, "not-initialised", span_make(room, why.len));
+        guest_warn(run, "not-initialised", span_make(buffer, why.len));
     }
 }
 
@@ -578,7 +578,7 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
     struct layer layers[LAYER_KINDS];
     const struct guest *joined;
     uint32_t count;
-    char room[200];
+    char buffer[200];
     struct text why;
 
     variant_describe(variant, base);
@@ -589,7 +589,7 @@ static const struct guest *variant_make(struct variant *variant, const struct gu
     if (workload->has_tests) {
         layers[count++] = templates_layer(&for_templates);
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     joined = layers_make(layers, count, &why);
     return joined == NULL ? NULL : service_guest_as(joined, &form, &why);
 }

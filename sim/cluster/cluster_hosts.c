@@ -31,22 +31,22 @@ static bool has_plain_bytes(struct span name)
 static const char *find_name_mistake(const struct guest_run *run, struct span name)
 {
     uint32_t count = 0;
-    char room[32];
+    char buffer[32];
 
-    if (name.len >= sizeof(room) || name.at[0] < 'a' || name.at[0] > 'z' ||
+    if (name.len >= sizeof(buffer) || name.at[0] < 'a' || name.at[0] > 'z' ||
         !has_plain_bytes(name)) {
         return "must begin with a letter, and have at most 31 lower-case letters, digits, _ and "
                "inner -";
     }
-    for (uint32_t i = 0; groups_name(run->options, i, room); i++) {
-        count += span_is(name, room) ? 1 : 0;
+    for (uint32_t i = 0; groups_name(run->options, i, buffer); i++) {
+        count += span_is(name, buffer) ? 1 : 0;
     }
     if (count > 1) {
         return "is given twice";
     }
-    memcpy(room, name.at, name.len);
-    room[name.len] = 0;
-    return groups_name_is_taken(run->guest, room) || is_numbered(run, room)
+    memcpy(buffer, name.at, name.len);
+    buffer[name.len] = 0;
+    return groups_name_is_taken(run->guest, buffer) || is_numbered(run, buffer)
                ? "has a meaning already; choose another, and keep this one in the entry `names`"
                : NULL;
 }

@@ -177,13 +177,13 @@ static void put_key(const struct cluster_run *cluster, struct json *json, const 
     }
 }
 
-static struct span echo_of(const struct service_request *request, char room[32])
+static struct span echo_of(const struct service_request *request, char buffer[32])
 {
     struct text text;
 
-    text_init(&text, room, 32);
+    text_init(&text, buffer, 32);
     text_format(&text, ECHO_FORMAT, (long long)request->value);
-    return span_make(room, text.len);
+    return span_make(buffer, text.len);
 }
 
 void message_put_request(const struct guest_run *run, const struct service_request *request,
@@ -194,7 +194,7 @@ void message_put_request(const struct guest_run *run, const struct service_reque
     struct json json = message_begin(out, name_of(run, request->client), name_of(run, node),
                                      type_of(run, request));
     const struct custom_op *custom = service_custom_op(run, request);
-    char room[32];
+    char buffer[32];
 
     ENSURE(custom == NULL || workload->custom != NULL);
     json_put_u64(&json, "msg_id", request->id);
@@ -207,7 +207,7 @@ void message_put_request(const struct guest_run *run, const struct service_reque
         json_put_i64(&json, "from", request->expected);
         json_put_i64(&json, "to", request->value);
     } else if (workload->promise == SERVICE_ECHOES) {
-        json_put_text(&json, workload->added, echo_of(request, room));
+        json_put_text(&json, workload->added, echo_of(request, buffer));
     } else if ((members & SERVICE_HAS_VALUE) != 0) {
         json_put_i64(&json, request->op == SERVICE_ADD ? workload->added : "value", request->value);
     }
@@ -315,7 +315,7 @@ enum message_verdict message_take_reply(const struct guest_run *run, const struc
 {
     const struct cluster_workload *workload = cluster_run(run)->workload;
     struct json_value value;
-    char room[32];
+    char buffer[32];
 
     if (span_is(message->type, "error")) {
         take_error(run, message, request, reply);
@@ -325,8 +325,9 @@ enum message_verdict message_take_reply(const struct guest_run *run, const struc
         text_format(why, "should have the type %s_ok or error", type_of(run, request));
         return MESSAGE_WRONG;
     }
-    if (workload->promise == SERVICE_ECHOES && (!message_member(message, "echo", &value) ||
-                                                !span_equal(value.text, echo_of(request, room)))) {
+    if (workload->promise == SERVICE_ECHOES &&
+        (!message_member(message, "echo", &value) ||
+         !span_equal(value.text, echo_of(request, buffer)))) {
         text_format(why, "does not return \"" ECHO_FORMAT "\"", (long long)request->value);
         return MESSAGE_WRONG_ECHO;
     }
@@ -364,12 +365,12 @@ static const char *keep_type(struct span type)
 static size_t cut(void *state, bool from_dialer, struct span input, struct sim_record *record)
 {
     struct message message;
-    char room[80];
+    char buffer[80];
     struct text why;
 
     (void)state;
     (void)from_dialer;
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (!message_parse(input, &message, &why)) {
         return 0;
     }

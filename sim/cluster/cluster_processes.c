@@ -109,7 +109,7 @@ static const struct program_setup *fill(struct guest_run *run, const struct iden
     const struct program_placeholder *const targets[] = {target == NULL ? NULL : target->table,
                                                          NULL};
     uint32_t count = AT_END + 5;
-    char room[LIST_BYTES];
+    char buffer[LIST_BYTES];
     struct text hosts;
 
     memcpy(table, own->table, AT_END * sizeof(*table));
@@ -123,12 +123,12 @@ static const struct program_setup *fill(struct guest_run *run, const struct iden
         table[count++] = (struct program_placeholder){"{target}", span_text(target->name), NULL};
         table[count++] = (struct program_placeholder){"{target:", {0}, targets};
     }
-    text_init(&hosts, room, sizeof(room));
+    text_init(&hosts, buffer, sizeof(buffer));
     for (uint32_t server = 0; server < cluster->groups.at[0].first; server++) {
         text_format(&hosts, "%s%s:2181", server == 0 ? "" : ",", sim_name(run->sim, server));
     }
     if (hosts.len > 0) {
-        table[count] = (struct program_placeholder){"{hosts}", span_text(room), NULL};
+        table[count] = (struct program_placeholder){"{hosts}", span_text(buffer), NULL};
     }
     return programs_fill(run, command, setup, table);
 }
@@ -390,10 +390,10 @@ static const struct program_setup *renew(struct guest_run *run, uint32_t process
 {
     struct parts_owner owner;
     const struct identity *own = server_identity(run, process, &owner);
-    char room[8];
+    char buffer[8];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     return prepare(run, &owner, own, &why);
 }
 
@@ -445,10 +445,10 @@ uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t orig
     const char *first = sim_name(run->sim, original);
     struct sim_program *program;
     struct identity own;
-    char room[8];
+    char buffer[8];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     identity_init(&own, run, apart ? name : first, original,
                   apart ? sim_count_with_twins(run->sim) : original);
     own.is_twin = true;

@@ -37,13 +37,13 @@ struct judged {
 
 static bool take_level(struct cli_check *judge, const char *name)
 {
-    char room[200];
+    char buffer[200];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     judge->has_level = isolation_parse_level(span_text(name), &judge->level, &why);
     if (!judge->has_level) {
-        cli_error("--isolation", room);
+        cli_error("--isolation", buffer);
     }
     return judge->has_level;
 }
@@ -292,7 +292,7 @@ static void judged_print(const struct judged *judged)
                                               [HISTORY_VIOLATED] = CLI_RED,
                                               [HISTORY_UNDECIDED] = CLI_YELLOW};
     const struct history_result *result = &judged->result;
-    char room[HISTORY_WORDS_BYTES];
+    char buffer[HISTORY_WORDS_BYTES];
     struct text words;
 
     if (result->verdict == HISTORY_VIOLATED) {
@@ -300,18 +300,18 @@ static void judged_print(const struct judged *judged)
                judged->history.ops[result->op].completed_line, cli_colour(stdout, CLI_RED),
                cli_colour(stdout, CLI_PLAIN), result->why);
         for (uint32_t i = 0; i < result->conflict_count; i++) {
-            text_init(&words, room, sizeof(room));
+            text_init(&words, buffer, sizeof(buffer));
             history_describe_op(&judged->history, result->conflict[i], &words);
-            printf("  line %u: %s\n", judged_line(judged, result->conflict[i]), room);
+            printf("  line %u: %s\n", judged_line(judged, result->conflict[i]), buffer);
         }
         if (!result->earliest) {
             printf("  The checker could not rule out a violation in an earlier line.\n");
         }
         judged_print_advice(judged);
     } else if (result->verdict == HISTORY_UNDECIDED) {
-        text_init(&words, room, sizeof(room));
+        text_init(&words, buffer, sizeof(buffer));
         history_describe(&judged->history, result, &words);
-        printf("%s: %s; %s\n", judged->path, room,
+        printf("%s: %s; %s\n", judged->path, buffer,
                result->out_of_memory ? "record a shorter history"
                                      : "raise the limit with --steps N");
     }

@@ -49,11 +49,11 @@ static uint64_t deadline_us(const struct campaign *campaign)
 
 /* ---- in a worker ---- */
 
-static bool play(void *context, uint64_t task, void *room)
+static bool play(void *context, uint64_t task, void *buffer)
 {
     struct campaign *campaign = context;
     const struct campaign_settings *settings = campaign->settings;
-    struct slot *slot = room;
+    struct slot *slot = buffer;
     struct campaign_outcome *outcome = &slot->outcome;
     struct random_ask ask = settings->ask;
 
@@ -283,12 +283,12 @@ static void print_outcome(const struct campaign_outcome *outcome, bool known, bo
     fflush(stdout); /* a script may follow a search that takes hours */
 }
 
-static bool take(void *context, uint64_t task, void *room, const char *death)
+static bool take(void *context, uint64_t task, void *buffer, const char *death)
 {
     struct campaign *campaign = context;
     const struct campaign_settings *settings = campaign->settings;
     struct campaign_report *report = &campaign->report;
-    struct slot *slot = room;
+    struct slot *slot = buffer;
     const struct campaign_outcome *outcome = &slot->outcome;
     uint32_t known;
 

@@ -245,7 +245,7 @@ static void warn_ignored(uint64_t options, const char *why)
 static void warn_worlds(const struct campaign_settings *settings, uint64_t given)
 {
     kind_set omit = settings->ask.omit;
-    char room[200];
+    char buffer[200];
     struct text why;
 
     if (campaign_maker() == &random_any) {
@@ -279,9 +279,9 @@ static void warn_worlds(const struct campaign_settings *settings, uint64_t given
                      "this option has no effect, because the profile has no Byzantine nodes; add "
                      "--profile byzantine");
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (random_template_warning(settings->ask.guest, &why)) {
-        cli_option_warn("guest", room);
+        cli_option_warn("guest", buffer);
     }
 }
 

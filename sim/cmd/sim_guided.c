@@ -86,10 +86,10 @@ static bool is_time_up(const struct guided *guided)
     return budget_us > 0 && cli_wall_us() - guided->report.start_us > budget_us;
 }
 
-static void prepare_world(void *context, uint64_t task, void *room)
+static void prepare_world(void *context, uint64_t task, void *buffer)
 {
     struct guided *guided = context;
-    struct guided_slot *slot = room;
+    struct guided_slot *slot = buffer;
 
     slot->origin = guided->files == NULL ? search_next(guided->search, &slot->genome) : NULL;
     if (guided->files != NULL) {
@@ -106,10 +106,10 @@ static bool play_world(void *context, uint64_t task, void *slot)
     return guided_play(&guided->settings->ask, &guided->text, slot);
 }
 
-static bool take_world(void *context, uint64_t task, void *room, const char *death)
+static bool take_world(void *context, uint64_t task, void *buffer, const char *death)
 {
     struct guided *guided = context;
-    struct guided_slot *slot = room;
+    struct guided_slot *slot = buffer;
 
     if (death != NULL) {
         slot->mark_count = 0;

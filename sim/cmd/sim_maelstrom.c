@@ -208,7 +208,7 @@ static int run_test(const struct maelstrom_test *test, const char *program, stru
 /* Like Maelstrom, this stops at the first failure. */
 static int run_tests(struct maelstrom_test *test, const char *arguments)
 {
-    static char room[SCN_FILE_MAX];
+    static char buffer[SCN_FILE_MAX];
     char program[2 * COMMAND_BYTES];
     struct text text;
     int result = CLI_OK;
@@ -220,12 +220,12 @@ static int run_tests(struct maelstrom_test *test, const char *arguments)
     for (uint64_t i = 0; i < test->tests && result == CLI_OK; i++, test->seed++) {
         struct text scenario;
 
-        text_init(&scenario, room, sizeof(room));
+        text_init(&scenario, buffer, sizeof(buffer));
         put_scenario(test, &scenario);
         if (test->given[OPT_PRINT] != NULL) {
-            fputs(room, stdout);
+            fputs(buffer, stdout);
         } else {
-            result = run_test(test, i == 0 ? program : NULL, span_make(room, scenario.len));
+            result = run_test(test, i == 0 ? program : NULL, span_make(buffer, scenario.len));
         }
     }
     return result;
@@ -240,7 +240,7 @@ static int sim_maelstrom_main(const struct cli_command *command, int argc, char 
                                   .interval_us = 10 * MILLION,
                                   .seed = 1,
                                   .tests = 1};
-    char room[COMMAND_BYTES + 1]; /* --program refuses a command that fills it */
+    char buffer[COMMAND_BYTES + 1]; /* --program refuses a command that fills it */
     struct text arguments;
     const char *value;
     int option;
@@ -250,7 +250,7 @@ static int sim_maelstrom_main(const struct cli_command *command, int argc, char 
             return CLI_USAGE;
         }
     }
-    text_init(&arguments, room, sizeof(room));
+    text_init(&arguments, buffer, sizeof(buffer));
     parse.at = argc > 0 && strcmp(argv[0], "test") == 0; /* as in `maelstrom test` */
     while ((option = cli_next(&parse, &value)) != CLI_END) {
         if (option == CLI_WORD) {
@@ -262,7 +262,7 @@ static int sim_maelstrom_main(const struct cli_command *command, int argc, char 
             test.given[option] = value == NULL ? "" : value;
         }
     }
-    return maelstrom_take_options(&test) ? run_tests(&test, room) : CLI_USAGE;
+    return maelstrom_take_options(&test) ? run_tests(&test, buffer) : CLI_USAGE;
 }
 
 const struct cli_command cli_sim_maelstrom = {

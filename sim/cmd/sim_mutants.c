@@ -66,11 +66,11 @@ static void print_row(const struct settings *settings, const char *with,
 
 /* The words of --with, and then the choice of a bug, which overrides them. */
 static const char *join_words(const struct settings *settings, const char *bug,
-                              char room[WORDS_BYTES])
+                              char buffer[WORDS_BYTES])
 {
-    snprintf(room, WORDS_BYTES, "%s%s%s", settings->ask.with == NULL ? "" : settings->ask.with,
+    snprintf(buffer, WORDS_BYTES, "%s%s%s", settings->ask.with == NULL ? "" : settings->ask.with,
              settings->ask.with == NULL ? "" : " ", bug);
-    return room;
+    return buffer;
 }
 
 /* Does the world have a finding even without the deliberate bug? `outcome` then becomes that. */

@@ -195,17 +195,17 @@ static void print_tested(const struct sim_run *settings, const struct scenario *
 static void advise_stacks(const struct sim_run *settings, const struct scenario *scenario,
                           const struct run_report *report, bool among_seeds)
 {
-    char room[CLI_TESTED_BYTES + 5 * PATH_MAX];
+    char buffer[CLI_TESTED_BYTES + 5 * PATH_MAX];
     struct text replay;
 
     if (settings->keep.stacks || report->story == NULL) {
         return;
     }
-    text_init(&replay, room, sizeof(room));
+    text_init(&replay, buffer, sizeof(buffer));
     text_format(&replay, "%s ", cli_again("run"));
     cli_shell_word(&replay, scenario->file);
     text_format(&replay, " --seed %llu", (unsigned long long)report->seed);
-    cli_stacks_advise(stdout, report->story, among_seeds ? room : NULL);
+    cli_stacks_advise(stdout, report->story, among_seeds ? buffer : NULL);
 }
 
 /* Run one seed and print the result. `sum` is NULL if the run repeats one of a range of seeds. */

@@ -94,12 +94,12 @@ static void write_folder(struct sim_keep *keep, struct run *run)
     int cores = keep->cores ? cli_host.programs->cores_end() : 1;
     /* A file that has appeared during the run belongs to the user. */
     const bool is_own = count_entries(keep->folder) == (keep->cores ? cores : 0);
-    char room[600];
+    char buffer[600];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (!folder_write(run, keep->folder, &why)) {
-        cli_error("--keep", room);
+        cli_error("--keep", buffer);
     } else if (is_own) {
         seal_write(keep->folder);
     }

@@ -190,12 +190,12 @@ static void print_summary(const struct settings *settings, const struct shrink_r
                               : "",
             report->what);
     if (cli_traits().runs_are_costly && settings->out != NULL) {
-        char room[2 * CLI_TESTED_BYTES];
+        char buffer[2 * CLI_TESTED_BYTES];
         struct text command;
 
-        text_init(&command, room, sizeof(room));
+        text_init(&command, buffer, sizeof(buffer));
         saved_put_command(settings->out, &command);
-        fprintf(stderr, "replay: %s\n", room);
+        fprintf(stderr, "replay: %s\n", buffer);
     }
 }
 

@@ -72,7 +72,7 @@ static int play_pair(struct run *run, uint64_t seed, struct twice_sum *sum, FILE
     struct twice_game game = {.run = run, .seed = seed};
     struct twice_report report;
     enum twice_result result = twice_run(play_once, &game, &report);
-    char room[4 * TWICE_TEXT_MAX];
+    char buffer[4 * TWICE_TEXT_MAX];
     struct text text;
 
     if (stop_asked()) { /* a run may have been interrupted, so the comparison proves nothing */
@@ -101,9 +101,9 @@ static int play_pair(struct run *run, uint64_t seed, struct twice_sum *sum, FILE
         fprintf(out, "both runs have the same events, but different verdicts\n");
         return CLI_NOT_DETERMINISTIC;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     twice_print(&report, &text);
-    fputs(room, out);
+    fputs(buffer, out);
     if (cli_traits().has_commands) {
         fputs(
             "  The usual causes are the instruction RDRAND, as in C++'s std::random_device, and a "

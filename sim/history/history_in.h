@@ -63,7 +63,7 @@ static inline uint32_t history_invoked_at(const struct history_work *work, struc
 void *history_get(struct history_work *work, uint64_t count, size_t size);
 /* Make room for `needed` items in the array whose pointer is at `array`. This frees the old array,
  * which must not be a mark for history_release. */
-bool history_grow(struct history_work *work, void *array, uint32_t *room, uint64_t needed,
+bool history_grow(struct history_work *work, void *array, uint32_t *capacity, uint64_t needed,
                   size_t size);
 /* Free everything that was allocated since `blocks` was `mark`. */
 void history_release(struct history_work *work, const struct history_block *mark);

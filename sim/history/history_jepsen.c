@@ -140,14 +140,14 @@ static const struct jepsen_function *jepsen_look_up(const struct edn_form *f)
 static bool jepsen_refuse(struct jepsen *read, const struct edn_form *f, const char *advice)
 {
     struct span word = jepsen_word(f);
-    char room[sizeof(read->file.problem->why)];
+    char buffer[sizeof(read->file.problem->why)];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_str(&why, ":f must be an operation of a register, mutex, set or counter, but :");
     text_quoted(&why, span_make(word.at, word.len < 24 ? word.len : 24));
     text_format(&why, " belongs to a history of %s", advice);
-    return jepsen_fail(&read->file, f->start, f->kind == EDN_ABSENT ? ":f is missing" : room);
+    return jepsen_fail(&read->file, f->start, f->kind == EDN_ABSENT ? ":f is missing" : buffer);
 }
 
 /* The first operation that is not a read gives the kind. After an add, the first result does. */

@@ -68,7 +68,7 @@ void history_count_losses(struct history_work *work, struct history_result *resu
     const struct history_op *wrong = &ops[result->op];
     const struct history_op *read = NULL;
     struct losses losses = {0};
-    char room[sizeof(result->why)];
+    char buffer[sizeof(result->why)];
     struct text text;
 
     if (history->service != HISTORY_SET && history->service != HISTORY_LOG) {
@@ -90,7 +90,7 @@ void history_count_losses(struct history_work *work, struct history_result *resu
         return;
     }
     result->lost = true;
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%u of %u acknowledged writes %s lost", losses.lost, losses.acknowledged,
                 losses.lost == 1 ? "is" : "are");
     if (losses.lost > 1 && ops[losses.last].completed_us > 0) {
@@ -101,5 +101,5 @@ void history_count_losses(struct history_work *work, struct history_result *resu
         text_char(&text, ')');
     }
     text_format(&text, "; %s", result->why);
-    memcpy(result->why, room, sizeof(room));
+    memcpy(result->why, buffer, sizeof(buffer));
 }

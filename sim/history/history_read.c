@@ -389,7 +389,7 @@ static enum history_look read_look_at_line(struct span line)
 enum history_look history_look_at(struct span text, struct mem *scratch)
 {
     enum history_look look = HISTORY_LOOK_OTHER;
-    struct bytes room;
+    struct bytes buffer;
     struct span line;
     uint32_t number = 0;
 
@@ -399,19 +399,19 @@ enum history_look history_look_at(struct span text, struct mem *scratch)
     if (text.len > READ_HEADER_BYTES_MAX) {
         text.len = READ_HEADER_BYTES_MAX;
     }
-    bytes_init(&room, scratch);
+    bytes_init(&buffer, scratch);
     /* The cut may have split a UTF-16 surrogate pair. */
-    if (encoding_plain(&text, &room) != ERR_OK && text.len == READ_HEADER_BYTES_MAX) {
+    if (encoding_plain(&text, &buffer) != ERR_OK && text.len == READ_HEADER_BYTES_MAX) {
         text.len -= 2;
-        bytes_clear(&room);
-        (void)encoding_plain(&text, &room);
+        bytes_clear(&buffer);
+        (void)encoding_plain(&text, &buffer);
     }
     if (edn_format_of(text) != EDN_FORMAT_NONE) {
         look = HISTORY_LOOK_SIMILAR;
     } else if (read_next_line(&text, &number, &line)) {
         look = read_look_at_line(line);
     }
-    bytes_drop(&room);
+    bytes_drop(&buffer);
     return look;
 }
 

@@ -42,14 +42,14 @@ static void history_put(struct history_work *work, const void *at)
     mem_put(work->mem, block, block->size);
 }
 
-bool history_grow(struct history_work *work, void *array, uint32_t *room, uint64_t needed,
+bool history_grow(struct history_work *work, void *array, uint32_t *capacity, uint64_t needed,
                   size_t size)
 {
     uint64_t room_new = needed * 2 + 16;
     void *old;
     void *grown;
 
-    if (needed <= *room) {
+    if (needed <= *capacity) {
         return true;
     }
     grown = room_new <= UINT32_MAX ? history_get(work, room_new, size) : NULL;
@@ -58,12 +58,12 @@ bool history_grow(struct history_work *work, void *array, uint32_t *room, uint64
         return false;
     }
     memcpy(&old, array, sizeof(old));
-    if (*room > 0) {
-        memcpy(grown, old, *room * size);
+    if (*capacity > 0) {
+        memcpy(grown, old, *capacity * size);
         history_put(work, old);
     }
     memcpy(array, &grown, sizeof(grown));
-    *room = (uint32_t)room_new;
+    *capacity = (uint32_t)room_new;
     return true;
 }
 
@@ -117,13 +117,13 @@ bool history_sort(struct history_work *work, struct history_pair *pairs, uint32_
 bool history_values_init(struct history_work *work, struct history_values *values,
                          uint64_t count_max)
 {
-    uint64_t room = 4;
+    uint64_t capacity = 4;
 
-    while (room <= count_max + count_max / 2) {
-        room *= 2;
+    while (capacity <= count_max + count_max / 2) {
+        capacity *= 2;
     }
-    *values = (struct history_values){.mask = room - 1};
-    values->slots = history_get(work, room, sizeof(struct history_pair));
+    *values = (struct history_values){.mask = capacity - 1};
+    values->slots = history_get(work, capacity, sizeof(struct history_pair));
     return values->slots != NULL;
 }
 

@@ -27,15 +27,15 @@ void isolation_history_drop(struct isolation_history *history)
 
 uint32_t isolation_name_number(struct isolation_history *history, int64_t number)
 {
-    char room[24];
+    char buffer[24];
     struct text digits;
 
     if (number >= 0 && number <= INT32_MAX) {
         return (uint32_t)number;
     }
-    text_init(&digits, room, sizeof(room));
+    text_init(&digits, buffer, sizeof(buffer));
     text_i64(&digits, number);
-    return isolation_name_text(history, span_text(room));
+    return isolation_name_text(history, span_text(buffer));
 }
 
 uint32_t isolation_name_text(struct isolation_history *history, struct span text)
@@ -63,11 +63,11 @@ void isolation_put_name(struct text *text, const struct isolation_history *histo
 
 /* ---- elements ---- */
 
-static bool reserve(struct isolation_history *history, void *array, uint32_t *room, uint32_t count,
-                    size_t item)
+static bool reserve(struct isolation_history *history, void *array, uint32_t *capacity,
+                    uint32_t count, size_t item)
 {
     history->incomplete =
-        history->incomplete || !mem_reserve(history->mem, array, room, count, item);
+        history->incomplete || !mem_reserve(history->mem, array, capacity, count, item);
     return !history->incomplete;
 }
 

@@ -98,16 +98,16 @@ static int await(pid_t child)
  * Unless `title` is NULL, lines with TITLE do not count, and it gets the rest of the first. */
 static struct span line_of(const char *path, bool last, struct span *title)
 {
-    static uint8_t room[READ_BYTES];
+    static uint8_t buffer[READ_BYTES];
     int file = open(path, O_RDONLY | O_CLOEXEC);
     off_t size = file < 0 ? 0 : lseek(file, 0, SEEK_END);
     ssize_t len =
-        pread(file, room, sizeof(room), last && size > READ_BYTES ? size - READ_BYTES : 0);
+        pread(file, buffer, sizeof(buffer), last && size > READ_BYTES ? size - READ_BYTES : 0);
     struct span found = {0};
 
     for (ssize_t from = 0, at = 0; at <= len; at++) {
-        if (at == len || room[at] == '\n') {
-            struct span line = text_trim(span_make(room + from, (size_t)(at - from)));
+        if (at == len || buffer[at] == '\n') {
+            struct span line = text_trim(span_make(buffer + from, (size_t)(at - from)));
             struct span rest;
 
             if (title != NULL && run_line_contains(line, span_text(TITLE), &rest)) {
@@ -137,12 +137,12 @@ static enum run_result conclude(struct run *run, const struct place *place, int 
         return RUN_GOOD;
     }
     if (finding && line.len + title.len > 0) {
-        char room[RUN_STORY_CAUSE_BYTES];
+        char buffer[RUN_STORY_CAUSE_BYTES];
         struct text kind;
 
-        text_init(&kind, room, sizeof(room));
+        text_init(&kind, buffer, sizeof(buffer));
         run_put_printable(title, &kind);
-        guest_explain(run_face(run), RUN_CHECKER, room, SIM_NONE);
+        guest_explain(run_face(run), RUN_CHECKER, buffer, SIM_NONE);
         run_put_printable(line.len > 0 ? line : title, why);
         return RUN_VIOLATED;
     }

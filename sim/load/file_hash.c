@@ -29,12 +29,12 @@ bool file_hash(const char *path, uint64_t *hash)
 
 uint64_t command_hash(const char *command, uint64_t sum)
 {
-    char room[COMMAND_BYTES + 2];
+    char buffer[COMMAND_BYTES + 2];
     char *words[COMMAND_BYTES + 2];
     uint64_t hash;
 
     if (command != NULL && strlen(command) <= COMMAND_BYTES) {
-        pipe_split(command, room, words);
+        pipe_split(command, buffer, words);
         for (char **word = words; *word != NULL; word++) {
             sum = file_hash(*word, &hash) ? hash_u64(hash, sum) : sum;
         }

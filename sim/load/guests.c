@@ -89,12 +89,12 @@ bool guests_have_program(void)
 
 void guests_close(char why[GUESTS_WHY_BYTES])
 {
-    char room[GUESTS_WHY_BYTES];
+    char buffer[GUESTS_WHY_BYTES];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (!pipe_guest_end(&text)) {
-        memcpy(why, room, sizeof(room));
+        memcpy(why, buffer, sizeof(buffer));
     }
 }
 
@@ -146,14 +146,14 @@ static bool refuse(const char *path, const char *why)
 static bool make_usable(const char *origin, const struct guest **guest)
 {
     const struct guest *complete;
-    char room[300];
+    char buffer[300];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_str(&why, "invalid protocol description: ");
     complete = guest_tables_check(*guest, &why) ? service_guest(*guest, &why) : NULL;
     if (complete == NULL) {
-        return refuse(origin, room);
+        return refuse(origin, buffer);
     }
     *guest = layers_select(complete, NULL);
     return *guest != NULL || refuse(origin, "out of memory");
@@ -184,7 +184,7 @@ bool guests_set_sized(const struct guest *const *guests, size_t guest_size)
 
 static bool add_library(const char *path)
 {
-    char room[PATH_MAX];
+    char buffer[PATH_MAX];
     void *library;
     const struct sim_guests *module;
     const struct link_map *map = NULL;
@@ -192,8 +192,8 @@ static bool add_library(const char *path)
     struct text text;
 
     /* Without a slash, dlopen would search the system's library path. */
-    snprintf(room, sizeof(room), "%s%s", strchr(path, '/') == NULL ? "./" : "", path);
-    library = dlopen(room, RTLD_NOW | RTLD_LOCAL);
+    snprintf(buffer, sizeof(buffer), "%s%s", strchr(path, '/') == NULL ? "./" : "", path);
+    library = dlopen(buffer, RTLD_NOW | RTLD_LOCAL);
     if (library == NULL) {
         return refuse(path, dlerror());
     }

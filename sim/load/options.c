@@ -112,11 +112,11 @@ const struct cli_shared cli_scenario_options = {
 static struct cli_tested tested;
 static bool tested_is_known;
 
-static void put_options(char room[CLI_TESTED_BYTES])
+static void put_options(char buffer[CLI_TESTED_BYTES])
 {
     struct text text;
 
-    text_init(&text, room, CLI_TESTED_BYTES);
+    text_init(&text, buffer, CLI_TESTED_BYTES);
     text_str(&text, guests_options());
     text_str(&text, cli_host.programs == NULL ? "" : cli_host.programs->options());
     if (checker_command() != NULL) {

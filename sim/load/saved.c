@@ -74,12 +74,12 @@ bool saved_has_needs(const struct scenario *scenario)
     return saved_comment(scenario, NEEDS).len > 0;
 }
 
-bool saved_path(const char *file, const char *ending, char *path, size_t room)
+bool saved_path(const char *file, const char *ending, char *path, size_t capacity)
 {
     const size_t len = strlen(file);
 
     return len > 4 && strcmp(file + len - 4, ".scn") == 0 &&
-           (size_t)snprintf(path, room, "%.*s%s", (int)len - 4, file, ending) < room;
+           (size_t)snprintf(path, capacity, "%.*s%s", (int)len - 4, file, ending) < capacity;
 }
 
 static bool find_programs(const char *file, char path[PATH_MAX])
@@ -90,10 +90,10 @@ static bool find_programs(const char *file, char path[PATH_MAX])
 static bool refuse_without(const struct scenario *scenario, struct span name)
 {
     char path[PATH_MAX];
-    char room[2 * PATH_MAX];
+    char buffer[2 * PATH_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_str(&why, "this saved finding needs --program ");
     text_quoted(&why, name);
     text_str(&why, "=COMMAND");
@@ -101,7 +101,7 @@ static bool refuse_without(const struct scenario *scenario, struct span name)
         text_str(&why, "; for the commands with which it was found, add --programs ");
         cli_shell_word(&why, path);
     }
-    cli_error(scenario->file, room);
+    cli_error(scenario->file, buffer);
     return false;
 }
 

@@ -26,7 +26,7 @@ bool saved_has_needs(const struct scenario *scenario);
 bool saved_needs_are_met(const struct scenario *scenario);
 
 /* The path of the file with this ending next to NAME.scn; false if the name has another form. */
-bool saved_path(const char *file, const char *ending, char *path, size_t room);
+bool saved_path(const char *file, const char *ending, char *path, size_t capacity);
 /* The command that replays a file which this process has saved. */
 void saved_put_command(const char *file, struct text *command);
 

@@ -18,9 +18,9 @@
 /* ---- location ---- */
 
 /* "A/B"; false: it does not fit. */
-static bool join(char room[PATH_MAX], const char *a, const char *b)
+static bool join(char buffer[PATH_MAX], const char *a, const char *b)
 {
-    int len = snprintf(room, PATH_MAX, "%s/%s", a, b);
+    int len = snprintf(buffer, PATH_MAX, "%s/%s", a, b);
 
     return len > 0 && len < PATH_MAX;
 }

@@ -23,9 +23,9 @@ void pipe_guest_renew(void);
  * `why` if its exit status reports a failure. */
 bool pipe_guest_end(struct text *why);
 
-/* Split on blanks like a shell, with single and double quotes. `room` receives the text of the
+/* Split on blanks like a shell, with single and double quotes. `buffer` receives the text of the
  * words. It and `words` need two more items than the command has bytes. */
-void pipe_split(const char *command, char *room, char **words);
+void pipe_split(const char *command, char *buffer, char **words);
 /* Why a program cannot be executed, and what to do. */
 const char *pipe_exec_remedy(const char *program, int error);
 

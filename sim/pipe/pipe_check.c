@@ -61,11 +61,11 @@ static bool take_check_result(struct guest_run *run, const struct pipe_value *an
 /* Returns false if the response ends the world. */
 static bool take_check(struct guest_run *run, const struct pipe_value *response)
 {
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     struct text why;
     bool violated = false;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (!take_check_result(run, response, &violated, &why)) {
         sim_misuse(run->sim, SIM_NONE, MISUSE_PIPE, span_make(why.at, why.len));
         return false;
@@ -113,11 +113,11 @@ enum pipe_outcome pipe_call_at(struct guest_run *run, uint32_t process, struct p
 
 void pipe_observe(struct guest_run *run)
 {
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     struct text why;
     struct pipe_value response;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (pipe_call(run, &response, &why) == PIPE_ANSWERED) {
         (void)take_check(run, &response);
     } else {
@@ -172,14 +172,14 @@ void pipe_finish(struct guest_run *run)
 {
     const struct pipe_run *state = run->state;
     struct sim_finding finding;
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     struct text why;
 
     if (pipe_only.watches && !sim_get_finding(run->sim, &finding)) {
         (void)begin_saw(run, "end", SIM_NONE);
         pipe_observe(run);
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (pipe_is_ahead(pipe_only.now, &why) ||
         (pipe_only.twins != NULL && pipe_is_ahead(pipe_only.twins, &why))) {
         sim_misuse(run->sim, SIM_NONE, MISUSE_PIPE, span_make(why.at, why.len));

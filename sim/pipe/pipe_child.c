@@ -17,7 +17,7 @@
 #define END_MS  1000 /* time allowed to exit after closing its output */
 #define LAST_MS 5000 /* time allowed to exit after the end of its input */
 
-void pipe_split(const char *command, char *room, char **words)
+void pipe_split(const char *command, char *buffer, char **words)
 {
     uint32_t count = 0;
     char quote = 0;
@@ -25,13 +25,13 @@ void pipe_split(const char *command, char *room, char **words)
 
     for (; *command != 0; command++) {
         if (quote == 0 && (*command == ' ' || *command == '\t')) {
-            *room = 0;
-            room += inside ? 1 : 0;
+            *buffer = 0;
+            buffer += inside ? 1 : 0;
             inside = false;
             continue;
         }
         if (!inside) {
-            words[count++] = room;
+            words[count++] = buffer;
             inside = true;
         }
         if (*command == quote) {
@@ -39,10 +39,10 @@ void pipe_split(const char *command, char *room, char **words)
         } else if (quote == 0 && (*command == '"' || *command == '\'')) {
             quote = *command;
         } else {
-            *room++ = *command;
+            *buffer++ = *command;
         }
     }
-    *room = 0;
+    *buffer = 0;
     words[count] = NULL;
 }
 
@@ -83,15 +83,15 @@ const char *pipe_exec_remedy(const char *program, int error)
 static _Noreturn void exec_child(const char *command, int in, int out, int failure)
 {
     char **words = calloc(strlen(command) + 1, sizeof(*words));
-    char *room = malloc(strlen(command) + 2);
+    char *buffer = malloc(strlen(command) + 2);
 
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     (void)signal(SIGINT, SIG_IGN); /* the parent handles Ctrl-C */
     (void)signal(SIGPIPE, SIG_DFL);
     fix_hash_seed();
-    if (words != NULL && room != NULL && dup2(in, STDIN_FILENO) >= 0 &&
+    if (words != NULL && buffer != NULL && dup2(in, STDIN_FILENO) >= 0 &&
         dup2(out, STDOUT_FILENO) >= 0) {
-        pipe_split(command, room, words);
+        pipe_split(command, buffer, words);
         if (words[0] != NULL) {
             execvp(words[0], words);
             (void)dprintf(failure, "%s: %s", words[0], pipe_exec_remedy(words[0], errno));
@@ -204,16 +204,16 @@ const char *pipe_cause(struct pipe_child *child)
 /* The pipe ends without a byte once exec has succeeded. */
 static bool has_started(int failure, struct text *why)
 {
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     ssize_t got;
 
     do {
-        got = read(failure, room, sizeof(room));
+        got = read(failure, buffer, sizeof(buffer));
     } while (got < 0 && errno == EINTR);
     close(failure);
     if (got > 0) {
         text_str(why, "the guest program cannot be started: ");
-        text_span(why, span_make(room, (size_t)got));
+        text_span(why, span_make(buffer, (size_t)got));
     }
     return got <= 0;
 }

@@ -459,10 +459,10 @@ static bool is_later(struct span line)
 
 bool pipe_describe(struct span line, struct text *why)
 {
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     struct text wrong;
 
-    text_init(&wrong, room, sizeof(room));
+    text_init(&wrong, buffer, sizeof(buffer));
     if (is_later(line)) {
         pipe_reject(
             &wrong,
@@ -473,7 +473,7 @@ bool pipe_describe(struct span line, struct text *why)
         take(&wrong, line);
     }
     if (wrong.len > 0) {
-        text_format(why, "invalid protocol description: %s", room);
+        text_format(why, "invalid protocol description: %s", buffer);
     }
     return wrong.len == 0;
 }

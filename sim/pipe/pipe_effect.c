@@ -264,12 +264,12 @@ static void do_trace(struct pipe_wanted *wanted)
     const struct pipe_member members[] = {fields[FIELD_DO],        fields[FIELD_NAME],
                                           fields[FIELD_TEXT],      {event->a, PIPE_SCALAR},
                                           {event->b, PIPE_SCALAR}, {event->c, PIPE_SCALAR}};
-    char room[80];
-    struct pipe_shape shape = {.what = room, .members = members, .count = TRACE_NUMBERS};
+    char buffer[80];
+    struct pipe_shape shape = {.what = buffer, .members = members, .count = TRACE_NUMBERS};
     uint64_t numbers[3] = {0};
     struct text what;
 
-    text_init(&what, room, sizeof(room));
+    text_init(&what, buffer, sizeof(buffer));
     text_format(&what, "the trace event \"%s\"", event->name);
     while (shape.count < ARRAY_COUNT(members) && members[shape.count].name != NULL) {
         shape.count++;

@@ -33,11 +33,11 @@ void pipe_reject(struct text *why, const char *what, const char *about)
 
 void pipe_warn_at_load(const char *what, const char *about)
 {
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     struct text text;
     const char *copy;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, what);
     text_quoted(&text, span_text(about));
     copy = (const char *)bump_copy(&pipe_only.bump, span_make(text.at, text.len)).at;

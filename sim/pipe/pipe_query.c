@@ -90,7 +90,7 @@ bool pipe_read_test(const struct guest_run *run, const struct pipe_value *whole,
 static enum guest_truth ask(struct guest_run *run, uint32_t index, const struct guest_value *values,
                             struct guest_answer *answer)
 {
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     struct text why;
     struct pipe_value whole;
     bool holds = false;
@@ -98,7 +98,7 @@ static enum guest_truth ask(struct guest_run *run, uint32_t index, const struct 
     if (pipe_is_over(run)) {
         return GUEST_NOT_YET;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     put_test(run, &pipe_only.guest.conditions[index], values);
     if (pipe_call(run, &whole, &why) != PIPE_ANSWERED ||
         !pipe_read_test(run, &whole, &holds, answer, &why)) {
@@ -212,14 +212,14 @@ bool pipe_read_look(const struct pipe_value *whole, pipe_field *take, struct gue
 
 void pipe_look(struct guest_run *run, uint32_t process, struct guest_look *look)
 {
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     struct text why;
     struct pipe_value whole;
 
     if (pipe_is_over(run) || !pipe_is_running(run, process)) {
         return;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     pipe_put_text(pipe_begin(pipe_child_of(run, process)), "look",
                   span_text(sim_name(run->sim, sim_original(run->sim, process))));
     if (pipe_call_at(run, process, &whole, &why) != PIPE_ANSWERED ||

@@ -76,11 +76,11 @@ bool pipe_read_resigned(const struct pipe_value *whole, bool packet, struct span
 /* Send the open query. `content` stays as it is unless the program replaces it. */
 static void ask(struct guest_run *run, bool packet, struct span *content)
 {
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     struct text why;
     struct pipe_value whole;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (pipe_call(run, &whole, &why) != PIPE_ANSWERED ||
         !pipe_read_resigned(&whole, packet, content, &why)) {
         sim_misuse(run->sim, SIM_NONE, MISUSE_PIPE, span_make(why.at, why.len));

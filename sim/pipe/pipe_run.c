@@ -124,10 +124,10 @@ static void send_world(struct guest_run *run)
 static void begin_twins(struct guest_run *run)
 {
     struct pipe_child *first = pipe_only.now;
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_str(&why, "twins need a second instance of the program, but ");
     pipe_only.twins = &pipe_only.children[run->elsewhere ? 3 : 2];
     if (!start(pipe_only.twins, &why)) {
@@ -157,13 +157,13 @@ static void say_event(struct guest_run *run, const struct sim_event *event,
     const struct effect *effect = event->effect;
     const char *names[] = {kind->a, kind->b, kind->c};
     uint64_t numbers[] = {effect->a, effect->b, effect->c};
-    char room[200];
+    char buffer[200];
     struct text text;
 
     if (!run->telling) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, kind->name);
     for (uint32_t i = 0; i < 3 && names[i] != NULL; i++) {
         text_char(&text, ' ');
@@ -173,7 +173,7 @@ static void say_event(struct guest_run *run, const struct sim_event *event,
     }
     if (effect->bytes.len > 0) {
         text_str(&text, ": ");
-        text_span(&text, pipe_shorten(effect->bytes, sizeof(room) - text.len - 1));
+        text_span(&text, pipe_shorten(effect->bytes, sizeof(buffer) - text.len - 1));
     }
     guest_say(run, GUEST_SAY_ROLE, event->process, span_make(text.at, text.len));
     guest_mark(run, event->process, span_text(kind->name));

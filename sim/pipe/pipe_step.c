@@ -292,9 +292,9 @@ static void self_step(void *at, const struct input *in, struct fx *fx)
     struct self *self = at;
     struct pipe_step step = {.run = self->run, .process = self->index};
     struct pipe_value response;
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
 
-    text_init(&step.why, room, sizeof(room));
+    text_init(&step.why, buffer, sizeof(buffer));
     if (in->kind == IN_BYTES) {
         fx->taken = in->bytes.span.len;
     }

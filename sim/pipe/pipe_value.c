@@ -139,10 +139,10 @@ void pipe_release(void)
 
 static uint8_t *get_room(size_t size)
 {
-    uint8_t *room = mem_get(&pipe_only.decoded.mem, size + 1);
+    uint8_t *buffer = mem_get(&pipe_only.decoded.mem, size + 1);
 
-    ENSURE(room != NULL); /* a response is much smaller than the limit of the arena */
-    return room;
+    ENSURE(buffer != NULL); /* a response is much smaller than the limit of the arena */
+    return buffer;
 }
 
 static size_t put_code(uint8_t *to, uint32_t code)

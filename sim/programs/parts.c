@@ -78,12 +78,12 @@ static void put(struct script *script, const char *text)
 
 static void put_argument(struct script *script, const char *word)
 {
-    char room[24];
+    char buffer[24];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, " \"${%u}\"", ++script->argument_count);
-    put(script, room);
+    put(script, buffer);
     bytes_raw(&script->words, &word, sizeof(word));
 }
 

@@ -196,13 +196,13 @@ static bool has_path(struct span line)
 static bool has_number_of(struct span line, int error)
 {
     static const char *const starts[] = {"errno ", "errno=", "errno: ", "errno = ", "os error "};
-    char room[24];
+    char buffer[24];
     struct text text;
 
     for (uint32_t i = 0; i < ARRAY_COUNT(starts); i++) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "%s%d", starts[i], error);
-        if (symptom_has_word(line, room)) {
+        if (symptom_has_word(line, buffer)) {
             return true;
         }
     }
@@ -303,14 +303,14 @@ static struct span after_timestamp(struct span line)
 
 void symptom_put_shape(struct span line, struct text *text)
 {
-    char room[EXAMINED_BYTES];
+    char buffer[EXAMINED_BYTES];
     struct text message;
     struct span rest;
 
-    text_init(&message, room, sizeof(room));
+    text_init(&message, buffer, sizeof(buffer));
     symptom_put_message(line, &message);
-    rest = after_timestamp(span_text(room));
-    symptom_put_without_numbers(rest.len + PREFIX_BYTES < message.len ? span_text(room) : rest,
+    rest = after_timestamp(span_text(buffer));
+    symptom_put_without_numbers(rest.len + PREFIX_BYTES < message.len ? span_text(buffer) : rest,
                                 text);
 }
 

@@ -40,13 +40,13 @@ bool cli_complain_unmet(const char *file, const struct assertions *all, bool str
     uint32_t unmet = 0;
 
     for (uint32_t i = 0; all->required && i < all->count; i++) {
-        char room[2 * RUN_STORY_TEXT_BYTES];
+        char buffer[2 * RUN_STORY_TEXT_BYTES];
         struct text why;
 
         if (all->at[i].awaited && unmet++ < UNMET_SHOWN_MAX) {
-            text_init(&why, room, sizeof(room));
+            text_init(&why, buffer, sizeof(buffer));
             assertions_put_unmet(all, i, &why);
-            fprintf(cli_message(), "%s: %s%s\n", file, strict ? "" : "warning: ", room);
+            fprintf(cli_message(), "%s: %s%s\n", file, strict ? "" : "warning: ", buffer);
         }
     }
     if (unmet > 0) {

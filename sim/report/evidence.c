@@ -66,15 +66,15 @@ void cli_print_checks_off(FILE *out, const struct guest *guest, const struct evi
 
 void cli_print_isolation(FILE *out, const struct evidence *evidence)
 {
-    char room[ISOLATION_LINE_BYTES];
+    char buffer[ISOLATION_LINE_BYTES];
     struct text names;
 
-    text_init(&names, room, sizeof(room));
+    text_init(&names, buffer, sizeof(buffer));
     isolation_put_anomalies(&names, evidence->anomalies);
     if (evidence->conflicts > 0 || names.len > 0) {
         fprintf(out, "  isolation   %llu committed transaction%s in conflict%s%s\n",
                 (llu)evidence->conflicts, cli_plural(evidence->conflicts),
-                names.len > 0 ? "; anomalies that the level allows: " : "", room);
+                names.len > 0 ? "; anomalies that the level allows: " : "", buffer);
     }
 }
 
@@ -223,27 +223,27 @@ uint64_t cli_json_seconds(const struct json_value *value)
     return seconds * 1000000 + rest;
 }
 
-void cli_json_text(const struct json_value *value, char *room, size_t size)
+void cli_json_text(const struct json_value *value, char *buffer, size_t size)
 {
     struct mem_heap heap;
     struct bytes text;
 
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
-    room[0] = 0;
+    buffer[0] = 0;
     if (json_unescape(value->text, &text)) {
-        snprintf(room, size, "%.*s", (int)text.len, (const char *)text.at);
+        snprintf(buffer, size, "%.*s", (int)text.len, (const char *)text.at);
     }
     bytes_drop(&text);
 }
 
 /* A summary may come from anywhere, so its control characters do not reach the terminal. */
-void cli_json_line(const struct json_value *object, const char *key, char *room, size_t size)
+void cli_json_line(const struct json_value *object, const char *key, char *buffer, size_t size)
 {
     const struct json_value value = json_member(object, key);
 
-    cli_json_text(&value, room, size);
-    for (char *at = room; *at != 0; at++) {
+    cli_json_text(&value, buffer, size);
+    for (char *at = buffer; *at != 0; at++) {
         *at = (char)((unsigned char)*at < ' ' ? '?' : *at);
     }
 }

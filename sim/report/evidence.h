@@ -26,8 +26,8 @@ void cli_evidence_read(const struct json_value *object, const struct guest *gues
 uint64_t cli_json_count(const struct json_value *object, const char *name);
 /* Seconds with six decimals, as microseconds. */
 uint64_t cli_json_seconds(const struct json_value *value);
-void cli_json_text(const struct json_value *value, char *room, size_t size);
+void cli_json_text(const struct json_value *value, char *buffer, size_t size);
 /* The text of a member, to be printed as a part of one line. */
-void cli_json_line(const struct json_value *object, const char *key, char *room, size_t size);
+void cli_json_line(const struct json_value *object, const char *key, char *buffer, size_t size);
 
 #endif

@@ -105,7 +105,7 @@ void cli_likely(const struct cli_page *page, const struct run *run, const struct
     uint32_t jobs = page->jobs > 0 ? page->jobs : cores;
     enum end end = TOO_LONG;
     struct likely *likely;
-    char room[400];
+    char buffer[400];
     struct text text;
 
     if (page->alone || !has_violation(report)) {
@@ -125,9 +125,9 @@ void cli_likely(const struct cli_page *page, const struct run *run, const struct
     }
     if (end == KNOWN && !likely_is_certain(likely)) {
         likely_write(likely, members);
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         likely_say(likely, &text);
-        fprintf(cli_message(), "%s: %s\n", scenario->file, room);
+        fprintf(cli_message(), "%s: %s\n", scenario->file, buffer);
     } else if (end == TOO_LONG) {
         fprintf(cli_message(),
                 "%s: did not estimate when the violation became likely, because that would take "

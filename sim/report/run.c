@@ -86,17 +86,17 @@ static enum cli_colour mark_colour(enum run_mark mark)
 
 static void print_head(FILE *out, const struct scn_line *line)
 {
-    char room[48];
+    char buffer[48];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_span(&text, line->tokens[0].text);
     if (line->kind == SCN_WITHIN) {
         text_char(&text, ' ');
         scenario_print_time(&text, (int64_t)line->time_us);
         text_str(&text, line->renewed ? " of progress" : "");
     }
-    fprintf(out, "%s expect %.*s", room, (int)line->condition.words.len,
+    fprintf(out, "%s expect %.*s", buffer, (int)line->condition.words.len,
             (const char *)line->condition.words.at);
 }
 
@@ -159,7 +159,7 @@ static void print_missed(FILE *out, const struct scenario *scenario,
 static void print_claim(FILE *out, const struct run_report *report)
 {
     const struct run_claim *claim = &report->claim;
-    char room[120];
+    char buffer[120];
     struct text text;
 
     for (uint32_t i = 0; i < report->violation_count; i++) {
@@ -172,14 +172,14 @@ static void print_claim(FILE *out, const struct run_report *report)
         }
     }
     if (report->lost || (claim->made && claim->faulty > 0 && report->result != RUN_INVALID)) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         run_put_claim(claim, &text);
         fprintf(out, "  %s: %s\n",
                 report->lost                       ? "expected loss"
                 : report->harm != RUN_HARM_NONE    ? "finding"
                 : claim->faulty > claim->tolerated ? "beyond the claim"
                                                    : "within the claim",
-                room);
+                buffer);
     }
 }
 

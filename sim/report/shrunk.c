@@ -118,13 +118,13 @@ static void put_comments(FILE *memory, const struct cli_shrunk *shrunk,
         fprintf(memory, SAVED_FINGERPRINT "%016llx.\n", (unsigned long long)report->fingerprint);
     }
     if (report->claim.made && report->claim.faulty > 0) {
-        char room[120];
+        char buffer[120];
         struct text claim;
 
-        text_init(&claim, room, sizeof(room));
+        text_init(&claim, buffer, sizeof(buffer));
         run_put_claim(&report->claim, &claim);
         fprintf(memory, "# This is %s: %s.\n", report->lost ? "an expected loss" : "a finding",
-                room);
+                buffer);
     }
     if (report->places[0] != 0) {
         fprintf(memory, SAVED_PLACES "%s\n", report->places);

@@ -44,12 +44,13 @@ static bool cites_line(const struct run_story *story)
 static void print_conflicts(FILE *out, const struct run_story *story)
 {
     for (uint32_t i = 0; i < story->conflict_count; i++) {
-        char room[sizeof(story->conflicts[i])];
+        char buffer[sizeof(story->conflicts[i])];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         run_put_conflict(&story->conflicts[i], &text);
-        fprintf(out, "  %s%s\n", story->conflicts[i].client[0] == 0 ? "  " : "in conflict: ", room);
+        fprintf(out, "  %s%s\n",
+                story->conflicts[i].client[0] == 0 ? "  " : "in conflict: ", buffer);
     }
 }
 
@@ -158,12 +159,12 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
         fprintf(out, "  features: %s\n", story->features);
     }
     if (story->frame[0] != 0) {
-        char room[RUN_STORY_TEXT_BYTES];
+        char buffer[RUN_STORY_TEXT_BYTES];
         struct text name;
 
-        text_init(&name, room, sizeof(room));
+        text_init(&name, buffer, sizeof(buffer));
         demangle_put(&name, story->frame);
-        fprintf(out, "  top frame: %s\n", room);
+        fprintf(out, "  top frame: %s\n", buffer);
     }
     if (story->states[0] != 0) {
         fprintf(out, "  servers: %s\n", story->states);
@@ -300,7 +301,7 @@ static uint64_t read_time(const struct json_value *object, const char *key)
 }
 
 static uint32_t read_lines(const struct json_value *object, const char *key,
-                           struct run_story_line *lines, uint32_t room)
+                           struct run_story_line *lines, uint32_t capacity)
 {
     const struct json_value list = json_member(object, key);
     struct json_reader in;
@@ -308,7 +309,7 @@ static uint32_t read_lines(const struct json_value *object, const char *key,
     uint32_t count = 0;
 
     json_open(&in, &list);
-    for (; count < room && list.text.len > 0 && json_next_item(&in, &item); count++) {
+    for (; count < capacity && list.text.len > 0 && json_next_item(&in, &item); count++) {
         lines[count].at_us = read_time(&item, "at");
         lines[count].cited = json_is_true(&item, "cited");
         lines[count].repeats = (uint32_t)cli_json_count(&item, "repeats");

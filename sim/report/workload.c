@@ -20,39 +20,39 @@ static void put_rank(struct text *text, const char *name, uint64_t us)
 static void print_latencies(FILE *out, const struct workload_summary *summary)
 {
     uint32_t missing = summary->counts.operations - summary->counts.acknowledged;
-    char room[200];
+    char buffer[200];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     for (uint32_t i = 0; i < WORKLOAD_RANKS; i++) {
         put_rank(&text, rank_names[i], summary->latency_us[i]);
     }
     if (missing > 0) {
         text_format(&text, " (%u not acknowledged)", missing);
     }
-    fprintf(out, "  latency     %s\n", room);
+    fprintf(out, "  latency     %s\n", buffer);
 }
 
 static void print_traffic(FILE *out, const struct workload_traffic *traffic)
 {
-    char room[80];
+    char buffer[80];
     struct text text;
 
     fprintf(out, "  messages    %llu between servers, %llu.%02u per operation\n",
             (unsigned long long)traffic->messages, (unsigned long long)traffic->per_hundred / 100,
             (unsigned)(traffic->per_hundred % 100));
     if (traffic->has_stable) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         put_rank(&text, "p50", traffic->stable_us[0]);
         put_rank(&text, "max", traffic->stable_us[1]);
-        fprintf(out, "  stable      %s until a value is in every read\n", room);
+        fprintf(out, "  stable      %s until a value is in every read\n", buffer);
     }
 }
 
 void cli_report_workload(FILE *out, const struct workload_summary *summary)
 {
     const struct workload_counts *counts = &summary->counts;
-    char room[120];
+    char buffer[120];
     struct text text;
 
     if (counts->operations == 0) {
@@ -66,9 +66,9 @@ void cli_report_workload(FILE *out, const struct workload_summary *summary)
     }
     fprintf(out, "\n");
     if (summary->has_writes) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         workload_put_gap(&text, &summary->gap);
-        fprintf(out, "  write gap   longest %s\n", room);
+        fprintf(out, "  write gap   longest %s\n", buffer);
     }
     print_latencies(out, summary);
     if (summary->traffic.operations > 0) {
@@ -85,12 +85,12 @@ static void print_omissions(FILE *out)
 
 void cli_report_throughput(FILE *out, const struct workload_summary *summary, bool simulated)
 {
-    char room[48];
+    char buffer[48];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     workload_put_rate(&text, summary->per_kilosecond);
-    fprintf(out, "  throughput  %s\n", room);
+    fprintf(out, "  throughput  %s\n", buffer);
     if (simulated) {
         print_omissions(out);
     }
@@ -99,10 +99,10 @@ void cli_report_throughput(FILE *out, const struct workload_summary *summary, bo
 static void print_spread(FILE *out, const char *name, const struct workload_spread *spread,
                          uint64_t runs, void (*put)(struct text *text, uint64_t value))
 {
-    char room[200];
+    char buffer[200];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (spread->high == WORKLOAD_NEVER) {
         text_str(&text, "unbounded with at least one seed");
     } else {
@@ -113,7 +113,7 @@ static void print_spread(FILE *out, const char *name, const struct workload_spre
         text_str(&text, ", highest ");
         put(&text, spread->high);
     }
-    fprintf(out, "  %-11s %s\n", name, room);
+    fprintf(out, "  %-11s %s\n", name, buffer);
 }
 
 void cli_report_workload_range(FILE *out, const struct workload_range *range)

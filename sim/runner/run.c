@@ -20,9 +20,9 @@ void *run_get(struct run *run, size_t size)
     return at;
 }
 
-bool run_reserve(struct run *run, void *array, uint32_t *room, uint32_t count, size_t item)
+bool run_reserve(struct run *run, void *array, uint32_t *capacity, uint32_t count, size_t item)
 {
-    if (!mem_reserve(&run->bump.mem, array, room, count, item)) {
+    if (!mem_reserve(&run->bump.mem, array, capacity, count, item)) {
         run->failed = true;
         return false;
     }

@@ -129,7 +129,7 @@ static inline struct run *run_of(const struct guest_run *face)
 /* Zeroed memory for this run; NULL ends the world with a defect. */
 void *run_get(struct run *run, size_t size);
 /* Grow an array of the arena by doubling; false when memory ran out. */
-bool run_reserve(struct run *run, void *array, uint32_t *room, uint32_t count, size_t item);
+bool run_reserve(struct run *run, void *array, uint32_t *capacity, uint32_t count, size_t item);
 /* Set run->defect; always false. */
 bool run_defect(struct run *run, const char *what, const char *why);
 /* The process is Byzantine from now on. */

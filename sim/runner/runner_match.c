@@ -6,12 +6,12 @@
 #include "sim/world/twin.h"
 
 const struct sim_event *run_twins_as_original(const struct run *run, const struct sim_event *event,
-                                              struct sim_event *room)
+                                              struct sim_event *buffer)
 {
-    *room = *event;
-    room->process = sim_original(run->sim, event->process);
-    room->peer = sim_original(run->sim, event->peer);
-    return room;
+    *buffer = *event;
+    buffer->process = sim_original(run->sim, event->process);
+    buffer->peer = sim_original(run->sim, event->peer);
+    return buffer;
 }
 
 static bool compare(enum scn_test_op op, int64_t left, int64_t right)
@@ -134,10 +134,10 @@ static bool tests_hold(struct run *run, const struct scn_pattern *pattern,
 
         if (test->op == SCN_ABOUT) {
             const struct guest_op *op = run->bound_op[test->name];
-            struct sim_event room;
+            struct sim_event buffer;
 
             holds = op != NULL && guest->about != NULL &&
-                    guest->about(run->face, run_twins_as_original(run, event, &room), op);
+                    guest->about(run->face, run_twins_as_original(run, event, &buffer), op);
         } else if (pattern->trace != NULL) {
             holds = test_trace(run, pattern, test, where, event->effect);
         } else {

@@ -10,8 +10,8 @@ bool run_fits(struct run *run, const struct scn_pattern *pattern, const struct s
 bool run_file_fits(struct span pattern, struct span name);
 /* NULL if the guest declares no record with this name. */
 const struct guest_record *run_find_record(const struct run *run, const char *name);
-/* Copy the event to `room`, with each twin replaced by its original. Returns `room`. */
+/* Copy the event to `buffer`, with each twin replaced by its original. Returns `buffer`. */
 const struct sim_event *run_twins_as_original(const struct run *run, const struct sim_event *event,
-                                              struct sim_event *room);
+                                              struct sim_event *buffer);
 
 #endif

@@ -10,13 +10,13 @@ static void misuse(struct run *run, const struct text *why)
 
 bool run_check_range(struct run *run, const char *what, uint64_t value, uint64_t count)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     if (value < count) {
         return true;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s is %llu, but must be less than %llu", what, (unsigned long long)value,
                 (unsigned long long)count);
     misuse(run, &why);
@@ -33,11 +33,11 @@ void run_lacks_trace(struct run *run)
 void guest_refuse(struct guest_run *run, uint32_t process, const char *word, const char *why)
 {
     struct run *whole = run_of(run);
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "line %u: \"%s\" is not supported for %s, because %s", whole->acting, word,
                 run_process_name(whole, process), why);
-    sim_misuse(run->sim, process, MISUSE_PROGRAM, span_make(room, text.len));
+    sim_misuse(run->sim, process, MISUSE_PROGRAM, span_make(buffer, text.len));
 }

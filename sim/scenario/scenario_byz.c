@@ -26,7 +26,7 @@ static bool find_part(struct scn_parse *parse, const struct parts *outline,
     bool json = parts_are_json(parse->scenario->guest);
 
     for (uint32_t i = 0; i < parts_count(outline); i++) {
-        char room[64];
+        char buffer[64];
         struct text path;
 
         if (!suits(parts_at(outline, i), lie->kind, json)) {
@@ -36,10 +36,10 @@ static bool find_part(struct scn_parse *parse, const struct parts *outline,
             *found = *parts_at(outline, i);
             return true;
         }
-        text_init(&path, room, sizeof(room));
+        text_init(&path, buffer, sizeof(buffer));
         parts_put_path(outline, i, "0", &path);
-        if (nearest_distance(lie->path, span_text(room)) < near->distance) {
-            nearest_try_span(near, bump_copy(&parse->scenario->bump, span_text(room)));
+        if (nearest_distance(lie->path, span_text(buffer)) < near->distance) {
+            nearest_try_span(near, bump_copy(&parse->scenario->bump, span_text(buffer)));
         }
     }
     return false;

@@ -21,16 +21,16 @@ static void put(struct explain *explain, const char *text)
 static void put_span(struct explain *explain, struct span span)
 {
     for (size_t i = 0; i < span.len; i++) {
-        char room[8];
+        char buffer[8];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         if (span.at[i] < ' ' || span.at[i] == 0x7f) {
             text_quoted(&text, span_make(span.at + i, 1));
         } else {
             text_char(&text, (char)span.at[i]);
         }
-        bytes_raw(explain->out, room, text.len);
+        bytes_raw(explain->out, buffer, text.len);
     }
 }
 
@@ -308,12 +308,12 @@ static void put_condition(struct explain *explain, const struct scn_condition *c
         put(explain, condition->index == SCN_FATE_OVER ? "finished" : fates[condition->index]);
         return;
     case SCN_IF_MEASURE: {
-        char room[400];
+        char buffer[400];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         scn_explain_measure(condition->measure, &text);
-        put(explain, room);
+        put(explain, buffer);
         return;
     }
     case SCN_IF_CHECKS:
@@ -351,13 +351,13 @@ static void put_event(struct explain *explain, const struct scn_pattern *pattern
         }
     }
     if (pattern->prints) {
-        char room[200];
+        char buffer[200];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_quoted(&text, pattern->printed);
         put(explain, " prints a line that contains \"");
-        put(explain, room);
+        put(explain, buffer);
         put(explain, "\"");
     }
     if (pattern->record != NULL || pattern->trace != NULL) {
@@ -778,16 +778,16 @@ void scenario_explain(const struct scenario *scenario, struct bytes *out)
 
     for (uint32_t i = 0; i < scenario->line_count; i++) {
         const struct scn_line *line = &scenario->lines[i];
-        char room[24];
+        char buffer[24];
         struct text text;
 
         if (line->kind == SCN_BLANK) {
             continue;
         }
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_u64(&text, line->number);
         bytes_fill(out, ' ', text.len < 4 ? 4 - text.len : 0);
-        put(&explain, room);
+        put(&explain, buffer);
         put(&explain, line->block != NULL ? "    " : "");
         put(&explain, line->indented ? "      - " : "  ");
         if (line->kind == SCN_WRONG) {

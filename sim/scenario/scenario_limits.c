@@ -9,11 +9,11 @@
 
 static bool is_integer(struct span word)
 {
-    char room[64];
+    char buffer[64];
     struct text plain;
     int64_t value;
 
-    text_init(&plain, room, sizeof(room));
+    text_init(&plain, buffer, sizeof(buffer));
     for (size_t i = 0; i < word.len; i++) {
         bool counter = word.at[i] == '$' && i + 1 < word.len && word.at[i + 1] == 'n';
 
@@ -116,13 +116,13 @@ static bool add_client(struct scn_parse *parse, int64_t number, uint32_t *client
     struct scenario *scenario = parse->scenario;
     uint32_t name = scn_name_find(scenario, span_text("c1"));
     bool taken = name != SCN_NONE && scenario->names[name].kind == SCN_NAME_SERVER;
-    char room[32];
+    char buffer[32];
     struct text text;
     struct span copy;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s%d", taken ? "client" : "c", (int)number);
-    copy = bump_copy(&scenario->bump, span_text(room));
+    copy = bump_copy(&scenario->bump, span_text(buffer));
     if (copy.len == 0) {
         parse->failed = true;
         return false;

@@ -72,7 +72,7 @@ bool scn_measure_begins(const struct scn_parse *parse)
 /* "p99.9" or "max" in ppm; 0 if the word is neither. */
 static uint32_t read_rank(struct span word)
 {
-    char room[12];
+    char buffer[12];
     struct text text;
     int64_t ppm;
 
@@ -82,7 +82,7 @@ static uint32_t read_rank(struct span word)
     if (word.len < 2 || word.at[0] != 'p') {
         return 0;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_span(&text, span_make(word.at + 1, word.len - 1));
     text_char(&text, '%');
     return quantity_read_rate(span_make(text.at, text.len), false, &ppm) ? (uint32_t)ppm : 0;

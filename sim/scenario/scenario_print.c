@@ -34,10 +34,10 @@ static void put(struct bytes *out, const char *text)
 
 static void print_time_token(const struct scn_token *token, struct bytes *out)
 {
-    char room[40];
+    char buffer[40];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (token->kind == SCN_WORD && token->text.len > 0 && token->text.at[0] == '+') {
         text_char(&text, '+');
     }
@@ -184,10 +184,10 @@ void scenario_print(const struct scenario *scenario, struct bytes *out)
 void scenario_print_problem(const struct scenario *scenario, const struct scn_problem *problem,
                             struct bytes *out)
 {
-    char room[512];
+    char buffer[512];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, scenario->file);
     text_char(&text, ':');
     text_u64(&text, problem->line);

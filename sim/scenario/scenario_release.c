@@ -43,19 +43,19 @@ bool scn_parse_release(struct scn_parse *parse)
 void scenario_add_release(const struct scenario *scenario, struct bytes *text)
 {
     struct bytes changed;
-    char room[32];
+    char buffer[32];
     struct text words;
 
     if (text->failed || !scenario_takes_release(scenario)) {
         return;
     }
-    text_init(&words, room, sizeof(room));
+    text_init(&words, buffer, sizeof(buffer));
     text_str(&words, release_names[release_index(scenario->release)]);
     if (scenario->servers_only && quirks_of_release(scenario->release).bits != 0) {
         text_str(&words, " " SERVERS_ONLY);
     }
     bytes_init(&changed, text->mem);
-    release_put_first(bytes_span(text), room, &changed);
+    release_put_first(bytes_span(text), buffer, &changed);
     bytes_drop(text);
     *text = changed;
 }

@@ -276,16 +276,16 @@ void scn_explain_twin(const struct scenario *scenario, const struct scn_line *li
                       struct bytes *out)
 {
     struct span name = scenario->names[line->name].text;
-    char room[60];
+    char buffer[60];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (line->time_us > 0) {
         text_str(&text, "from ");
         scenario_print_time(&text, (int64_t)line->time_us);
         text_str(&text, " on, ");
     }
-    put(out, room);
+    put(out, buffer);
     put(out, "a second process ");
     bytes_raw(out, name.at, name.len);
     put(out, " runs with the identity of ");
@@ -297,7 +297,7 @@ void scn_explain_round(const struct scenario *scenario, const struct scn_line *l
                        struct bytes *out)
 {
     const struct scn_round *round = line->round;
-    char room[200];
+    char buffer[200];
     struct text text;
 
     put(out, round->record_count == 0 ? "for all messages" : "for the messages ");
@@ -308,7 +308,7 @@ void scn_explain_round(const struct scenario *scenario, const struct scn_line *l
         put(out, one->record == NULL ? "of any type" : one->record->name);
         put(out, one->test_count > 0 ? " (with the given field values)" : "");
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (!round->any) {
         text_format(&text, " whose %s is ", scenario->guest->byzantine->round);
         text_i64(&text, round->low);
@@ -324,6 +324,6 @@ void scn_explain_round(const struct scenario *scenario, const struct scn_line *l
         text_str(&text, ", until ");
         scenario_print_time(&text, (int64_t)round->until_us);
     }
-    put(out, room);
+    put(out, buffer);
     put(out, ": ");
 }

@@ -93,7 +93,7 @@ static bool install(int number, void (*handler)(int number))
 
 void crashes_catch(void)
 {
-    static char room[STACK_BYTES]; /* the handler of a stack overflow needs a stack of its own */
+    static char buffer[STACK_BYTES]; /* the handler of a stack overflow needs a stack of its own */
     const struct timeval tick = {.tv_usec = TICK_US};
     stack_t stack;
 
@@ -103,7 +103,7 @@ void crashes_catch(void)
         (void)atexit(on_exit_call);
     }
     if (sigaltstack(NULL, &stack) == 0 && (stack.ss_flags & SS_DISABLE) != 0) {
-        (void)sigaltstack(&(stack_t){.ss_sp = room, .ss_size = sizeof(room)}, NULL);
+        (void)sigaltstack(&(stack_t){.ss_sp = buffer, .ss_size = sizeof(buffer)}, NULL);
     }
     for (uint32_t i = 0; i < ARRAY_COUNT(signals); i++) {
         (void)install(signals[i].number, on_crash);

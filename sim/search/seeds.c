@@ -69,7 +69,7 @@ struct loop {
     bool show;
 };
 
-static bool play_seed(void *context, uint64_t task, void *room)
+static bool play_seed(void *context, uint64_t task, void *buffer)
 {
     const struct loop *loop = context;
     const struct run_options options = {.seed = loop->seeds->first + task,
@@ -77,7 +77,7 @@ static bool play_seed(void *context, uint64_t task, void *room)
                                         .elsewhere = loop->seeds->elsewhere,
                                         .fill = loop->seeds->fill,
                                         .sabotage = loop->seeds->sabotage};
-    struct slot *slot = room;
+    struct slot *slot = buffer;
     struct sometimes *sometimes = &slot->sometimes;
     struct run_report report;
 
@@ -160,11 +160,11 @@ static void show_progress(struct loop *loop)
             (unsigned long long)result->failed, loop->seeds->name);
 }
 
-static bool take_seed(void *context, uint64_t task, void *room, const char *death)
+static bool take_seed(void *context, uint64_t task, void *buffer, const char *death)
 {
     struct loop *loop = context;
     struct cli_seeds_result *result = loop->result;
-    const struct slot *slot = room;
+    const struct slot *slot = buffer;
     enum run_result outcome = death != NULL ? RUN_DEFECT : slot->result;
 
     result->completed++;

@@ -206,16 +206,16 @@ static bool pool_lingers(struct pool *pool)
     return pool->stop_ms <= pool->plan->grace_ms && workers_signal(pool, first ? SIGTERM : 0) > 0;
 }
 
-static const char *name_death(int status, char *room, size_t size)
+static const char *name_death(int status, char *buffer, size_t size)
 {
     if (!WIFSIGNALED(status)) {
-        snprintf(room, size, "the program exits with code %d", WEXITSTATUS(status));
+        snprintf(buffer, size, "the program exits with code %d", WEXITSTATUS(status));
     } else if (WTERMSIG(status) == SIGPROF) {
-        snprintf(room, size, "the run does not end");
+        snprintf(buffer, size, "the run does not end");
     } else {
-        snprintf(room, size, "the program crashes with signal %d", WTERMSIG(status));
+        snprintf(buffer, size, "the program crashes with signal %d", WTERMSIG(status));
     }
-    return room;
+    return buffer;
 }
 
 static enum workers_end pool_loop(struct pool *pool)
@@ -224,7 +224,7 @@ static enum workers_end pool_loop(struct pool *pool)
 
     while (pool->taken < plan->count && pool->broken == NULL) {
         const struct head *head = head_of(pool, pool->taken);
-        char room[64];
+        char buffer[64];
         uint32_t state;
 
         if (!stop_asked()) {
@@ -242,7 +242,7 @@ static enum workers_end pool_loop(struct pool *pool)
                 return WORKERS_STOPPED;
             }
         } else if (!plan->take(plan->context, pool->taken, slot_of(pool, pool->taken),
-                               state == DIED ? name_death(head->status, room, sizeof(room))
+                               state == DIED ? name_death(head->status, buffer, sizeof(buffer))
                                              : NULL)) {
             return WORKERS_STOPPED;
         } else {

@@ -101,19 +101,19 @@ static void put_conflict(const struct history_ops *history, const struct history
 
     history_describe_op(history, result->op, why);
     for (uint32_t i = 0; i < result->conflict_count; i++) {
-        char room[200];
+        char buffer[200];
         struct text op;
 
         if (result->conflict[i] == result->op) {
             continue;
         }
-        text_init(&op, room, sizeof(room));
+        text_init(&op, buffer, sizeof(buffer));
         text_str(&op, before);
         history_describe_op(history, result->conflict[i], &op);
         if (why->len + op.len + sizeof(" and 7 more") > why->room) {
             left_out++;
         } else {
-            text_str(why, room);
+            text_str(why, buffer);
             before = " and ";
         }
     }
@@ -127,22 +127,22 @@ static void report_violation(struct guest_run *run, const struct history_result 
     const struct history_ops *history = &service_run(run)->history;
     const char *anomaly = service_anomaly(run, result);
     const bool named = strncmp(result->why, result->anomaly, strlen(result->anomaly)) == 0;
-    char room[sizeof(((struct sim_finding *)NULL)->why)];
+    char buffer[sizeof(((struct sim_finding *)NULL)->why)];
     struct text text;
 
     service_run(run)->checks.violated = true;
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, named ? anomaly : "");
     text_str(&text, result->why + (named ? strlen(result->anomaly) : 0));
     if (text.cut) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "%s: ", anomaly);
         put_conflict(history, result, &text);
     }
     guest_fail_at(run, "linearizable", process_of(run, result->op), result->moment_us,
                   span_make(text.at, text.len));
     if (result->moment_us < sim_now(run->sim)) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "the violation is found only now, but happened at %llu.",
                     (unsigned long long)(result->moment_us / 1000000));
         text_padded(&text, (int64_t)(result->moment_us % 1000000), 6);
@@ -183,7 +183,7 @@ static bool finish_linearizable(struct guest_run *run)
 {
     struct service_run *state = service_run(run);
     struct history_result result = {.verdict = HISTORY_HOLDS};
-    char room[400];
+    char buffer[400];
     struct text why;
 
     if (state->checks.checked_events < state->history.event_count || state->history.incomplete) {
@@ -192,7 +192,7 @@ static bool finish_linearizable(struct guest_run *run)
     if (result.verdict == HISTORY_VIOLATED) {
         report_violation(run, &result);
     } else if (result.verdict == HISTORY_UNDECIDED) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         if (result.out_of_memory || state->history.incomplete) {
             text_str(&why, "the checker ran out of memory; shorten the run");
         } else {
@@ -201,7 +201,7 @@ static bool finish_linearizable(struct guest_run *run)
                         "budget=N`, or use fewer clients or a shorter run",
                         (unsigned long long)state->checks.budget);
         }
-        guest_check_is_undecided(run, service_check_index(run, CHECK_RESULTS), span_text(room));
+        guest_check_is_undecided(run, service_check_index(run, CHECK_RESULTS), span_text(buffer));
     }
     return result.verdict == HISTORY_HOLDS;
 }
@@ -397,10 +397,10 @@ static void warn_unjudged(struct guest_run *run)
     const struct service_form *form = &service_whole(run)->form;
     const struct service_checks *checks = &service_run(run)->checks;
     uint32_t check = service_check_index(run, CHECK_RESULTS);
-    char room[120];
+    char buffer[120];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     for (uint32_t i = 0; form->custom != NULL && why.len == 0 && i < SERVICE_OPS_MAX; i++) {
         if (checks->begun[i] >= ATTEMPTS_ENOUGH && checks->succeeded[i] == 0) {
             text_format(&why, "none of %u requests of the type %s succeeded", checks->begun[i],
@@ -411,7 +411,7 @@ static void warn_unjudged(struct guest_run *run)
         text_str(&why, "the adds have too many possible sums; use small ones");
     }
     if (why.len > 0) {
-        guest_check_is_undecided(run, check, span_text(room));
+        guest_check_is_undecided(run, check, span_text(buffer));
     } else if (!checks->judged && !service_is_txn(service_whole(run))) {
         guest_check_is_idle(run, check, unjudged[form->promise]);
     }

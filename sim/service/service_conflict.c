@@ -124,12 +124,12 @@ void service_add_conflict(struct guest_run *run, uint64_t tag, struct span words
 
 void service_add_recorded(struct guest_run *run, const struct service_task *task)
 {
-    char room[RUN_STORY_TEXT_BYTES];
+    char buffer[RUN_STORY_TEXT_BYTES];
     struct text words;
 
-    text_init(&words, room, sizeof(room));
+    text_init(&words, buffer, sizeof(buffer));
     history_name_op(&service_run(run)->history, task->recorded, &words);
-    service_add_conflict(run, task->op->tag, span_text(room));
+    service_add_conflict(run, task->op->tag, span_text(buffer));
 }
 
 /* ---- linearizable ---- */

@@ -17,14 +17,14 @@ static void record(struct guest_run *run, const struct custom_op *op, const char
 {
     struct service_run *state = service_run(run);
     uint32_t index = op->client - state->first_client;
-    const size_t room = LINE_BYTES + (size_t)op->result_count * RESULT_BYTES;
+    const size_t capacity = LINE_BYTES + (size_t)op->result_count * RESULT_BYTES;
     struct text line;
 
     bytes_clear(&state->line);
-    if (!run->recording || !bytes_reserve(&state->line, room)) {
+    if (!run->recording || !bytes_reserve(&state->line, capacity)) {
         return;
     }
-    text_init(&line, (char *)state->line.at, room);
+    text_init(&line, (char *)state->line.at, capacity);
     text_format(&line, "{:index %u, :time %llu, :process %u, :type :%s, :f :%s, :value ",
                 state->custom_events++, (unsigned long long)sim_now(run->sim) * 1000,
                 index + state->clients[index].unknowns * state->client_count, type, op->type->name);
@@ -67,17 +67,17 @@ struct custom_op *service_custom_op(const struct guest_run *run,
 static bool judge(struct guest_run *run, struct custom_op *op)
 {
     struct custom *custom = service_custom(run);
-    char room[sizeof(((struct sim_finding *)NULL)->why)];
+    char buffer[sizeof(((struct sim_finding *)NULL)->why)];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (op != NULL ? custom->workload->end(custom, op, &why)
                    : custom->workload->finish(custom, &why)) {
         return true;
     }
     service_run(run)->checks.violated = true;
     guest_fail(run, service_checks[service_whole(run)->form.promise][CHECK_RESULTS].name,
-               span_text(room));
+               span_text(buffer));
     return false;
 }
 

@@ -33,11 +33,11 @@ struct service_error {
 static void keep(struct guest_run *run, struct service_client *client,
                  const struct service_error *like, struct span words)
 {
-    char room[QUOTED_BYTES];
+    char buffer[QUOTED_BYTES];
     struct service_error *error;
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     run_put_printable(text_trim(words), &text);
     error = mem_get(run->mem, sizeof(*error) + text.len + 1);
     if (error == NULL) {
@@ -46,7 +46,7 @@ static void keep(struct guest_run *run, struct service_client *client,
     *error = *like;
     error->earlier = service_run(run)->last_error;
     error->at_us = sim_now(run->sim);
-    memcpy(error->text, room, text.len + 1);
+    memcpy(error->text, buffer, text.len + 1);
     service_run(run)->last_error = error;
     if (client->current != NULL) {
         client->current->error = error;

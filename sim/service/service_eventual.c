@@ -51,7 +51,7 @@ static void check_sum(struct guest_run *run, const struct service_task *read, in
     uint64_t from_us = all->added_us > calm_from_us ? all->added_us : calm_from_us;
     bool overdue = from_us + state->recovery_us <= read->began_us;
     enum history_verdict verdict = HISTORY_HOLDS;
-    char room[256];
+    char buffer[256];
     struct text why;
 
     all->lacking = all->open_adds > 0 || read->began_us < all->added_us;
@@ -70,14 +70,14 @@ static void check_sum(struct guest_run *run, const struct service_task *read, in
     if (!all->lacking || !overdue) {
         return;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(
         &why,
         "%s returns %lld, but the acknowledged adds have the sum %lld, and no add with an "
         "unknown outcome explains the difference; there has been no add and no fault since ",
         sim_name(run->sim, read->witness.process), (long long)value, (long long)all->sum);
     scenario_print_time(&why, (int64_t)(from_us / 1000 * 1000));
-    guest_fail(run, CHECK, span_make(room, why.len));
+    guest_fail(run, CHECK, span_make(buffer, why.len));
 }
 
 static void counter_completed(struct guest_run *run, const struct service_task *task,
@@ -123,16 +123,16 @@ void service_eventual_invoked(struct guest_run *run, const struct service_task *
 static void report_lost(struct guest_run *run, const struct service_task *read,
                         const struct service_added *added)
 {
-    char room[256];
+    char buffer[256];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s still lacks %lld, which was acknowledged at ",
                 sim_name(run->sim, read->witness.process), (long long)added->value);
     scenario_print_time(&why, (int64_t)(added->acknowledged_us / 1000 * 1000));
     text_str(&why, ", although there has been no fault since ");
     scenario_print_time(&why, (int64_t)((sim_now(run->sim) - service_calm_us(run)) / 1000 * 1000));
-    guest_fail(run, CHECK, span_make(room, why.len));
+    guest_fail(run, CHECK, span_make(buffer, why.len));
     if (!service_run(run)->eventual.explained) {
         service_run(run)->eventual.explained = true;
         guest_explain(run, CHECK, "", service_suspect(run, added->task, read));
@@ -161,7 +161,7 @@ static bool mark_seen(struct guest_run *run, const struct service_task *read,
                       const struct history_reply *reply)
 {
     struct service_eventual *all = &service_run(run)->eventual;
-    char room[256];
+    char buffer[256];
     struct text why;
 
     for (uint32_t i = 0; i < reply->value_count; i++) {
@@ -169,10 +169,10 @@ static bool mark_seen(struct guest_run *run, const struct service_task *read,
         const char *wrong = why_wrong(run, added);
 
         if (wrong != NULL) {
-            text_init(&why, room, sizeof(room));
+            text_init(&why, buffer, sizeof(buffer));
             text_format(&why, "%s returns %lld, %s", sim_name(run->sim, read->witness.process),
                         (long long)reply->values[i], wrong);
-            guest_fail(run, CHECK, span_make(room, why.len));
+            guest_fail(run, CHECK, span_make(buffer, why.len));
             return false;
         }
         added->seen_by = all->reads;

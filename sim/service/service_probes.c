@@ -228,10 +228,10 @@ void service_probes_cancel(struct guest_run *run)
 
 static void report_hang(struct guest_run *run, uint32_t server, uint32_t verb, struct span problem)
 {
-    char room[300];
+    char buffer[300];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s answered%s before the faults, but not in ", sim_name(run->sim, server),
                 verb == 0 ? "" : " a write");
     scenario_print_time(&why, (int64_t)service_run(run)->recovery_us);
@@ -239,7 +239,7 @@ static void report_hang(struct guest_run *run, uint32_t server, uint32_t verb, s
     text_span(&why, problem.len > 0 ? problem : span_text("another server has replied instead"));
     text_char(&why, ')');
     service_explain_outage(run, server - service_run(run)->first_server, verb != 0);
-    guest_fail_by(run, OUTPUT_HANG_CHECK, server, "a server does not answer", span_text(room));
+    guest_fail_by(run, OUTPUT_HANG_CHECK, server, "a server does not answer", span_text(buffer));
 }
 
 static bool is_overdue(struct guest_run *run, const struct service_probe *probe)

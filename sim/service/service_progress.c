@@ -130,20 +130,20 @@ uint64_t service_calm_us(struct guest_run *run)
 bool service_report_stuck(struct guest_run *run, const struct service_client *client)
 {
     const struct service_run *state = service_run(run);
-    char room[300];
+    char buffer[300];
     struct text why;
 
     if (!client->program_is_busy ||
         sim_now(run->sim) < client->program_asked_us + state->recovery_us / 2 + state->timeout_us) {
         return false;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "the client program of %s hangs: it got a request for %s at ",
                 sim_name(run->sim, client->process),
                 service_server_name(run, client->program_server));
     scenario_print_time(&why, (int64_t)(client->program_asked_us / 1000 * 1000));
     text_str(&why, " and has not replied, so no later request has reached a server");
-    guest_fail_by(run, "responsive", client->process, "a client program hangs", span_text(room));
+    guest_fail_by(run, "responsive", client->process, "a client program hangs", span_text(buffer));
     return true;
 }
 
@@ -151,10 +151,10 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
                                 const struct service_streak *streak, struct span problem)
 {
     const struct guest_set failed = survived_failures(run);
-    char room[400];
+    char buffer[400];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s has tried to %s for ", sim_name(run->sim, task->request.client),
                 service_writes(task->request.op) ? "write" : "read");
     scenario_print_time(&why, (int64_t)service_run(run)->recovery_us);
@@ -167,7 +167,7 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
     service_put_request(run, &why, task);
     text_format(&why, " (%.*s)", (int)problem.len, (const char *)problem.at);
     service_explain_outage(run, SIM_NONE, service_writes(task->request.op));
-    guest_fail(run, "responsive", span_text(room));
+    guest_fail(run, "responsive", span_text(buffer));
 }
 
 /* Only the time in which the client has really waited counts, so that a few unlucky operations in

@@ -180,10 +180,10 @@ static void start_next(struct guest_run *run, struct service_client *client)
 static struct guest_op *begin_op(struct guest_run *run, const struct service_client *client,
                                  const struct service_task *task)
 {
-    char room[200];
+    char buffer[200];
     struct text words;
 
-    text_init(&words, room, sizeof(room));
+    text_init(&words, buffer, sizeof(buffer));
     service_put_request(run, &words, task);
     return guest_op_begin_verb(run, client->process, verb_of(run, task),
                                span_make(words.at, words.len));
@@ -239,12 +239,12 @@ static void end_task(struct guest_run *run, struct service_client *client,
                                             [HISTORY_FAILED] = GUEST_OP_FAILED,
                                             [HISTORY_UNKNOWN] = GUEST_OP_UNKNOWN};
     struct service_task *task = client->current;
-    char room[260];
+    char buffer[260];
     struct text result;
 
     client->current = NULL;
     service_checks_completed(run, task, reply);
-    text_init(&result, room, sizeof(room));
+    text_init(&result, buffer, sizeof(buffer));
     text_span(&result, problem);
     if (run->telling && reply->outcome == HISTORY_OK && task->recorded != HISTORY_NONE) {
         size_t bare;
@@ -313,10 +313,10 @@ static void take_failure(struct guest_run *run, struct service_client *client,
                                                        service_writes(client->current->request.op));
     const struct history_reply outcome = {.outcome = certain ? HISTORY_FAILED : HISTORY_UNKNOWN,
                                           .time_us = sim_now(run->sim)};
-    char room[SERVICE_PROBLEM_BYTES];
+    char buffer[SERVICE_PROBLEM_BYTES];
     struct text problem;
 
-    text_init(&problem, room, sizeof(room));
+    text_init(&problem, buffer, sizeof(buffer));
     service_put_problem(run, client, report, &problem);
     end_task(run, client, &outcome, span_make(problem.at, problem.len), false);
 }
@@ -328,7 +328,7 @@ static void warn_stray(struct guest_run *run, const struct service_client *clien
     struct service_run *state = service_run(run);
     struct service_reply reply;
     struct span values;
-    char room[240];
+    char buffer[240];
     struct text why;
 
     for (uint32_t server = 0; server < state->server_count; server++) {
@@ -340,7 +340,7 @@ static void warn_stray(struct guest_run *run, const struct service_client *clien
         return;
     }
     state->warned_stray = true;
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why,
                 "%s replied to %s with the id %llu, which that client has not used; a reply needs "
                 "the client and the id of its request",

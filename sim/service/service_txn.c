@@ -11,24 +11,24 @@
 static void list_transactions(struct guest_run *run, const struct isolation_finding *finding)
 {
     const struct custom *custom = service_custom(run);
-    char room[ISOLATION_LINE_BYTES];
+    char buffer[ISOLATION_LINE_BYTES];
     struct text text;
 
     for (uint32_t i = 0; i < finding->link_count; i++) {
         const struct custom_op *op = custom->ops[finding->links[i].txn];
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "T%u: %s ", i + 1, op->client_name);
         isolation_put_steps(&text, &custom->lists, finding, op->index);
         if (op->outcome != HISTORY_OK) {
             text_str(&text, op->outcome == HISTORY_FAILED ? ", failed" : ", outcome unknown");
         }
-        service_add_conflict(run, op->tag, span_text(room));
+        service_add_conflict(run, op->tag, span_text(buffer));
     }
     for (uint32_t i = 0; finding->cycle_length > 0 && i < finding->link_count; i++) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         isolation_put_edge(&text, &custom->lists, finding, i);
-        service_add_conflict(run, 0, span_text(room));
+        service_add_conflict(run, 0, span_text(buffer));
         if ((i + 1) % finding->cycle_length < finding->link_count) {
             guest_link_conflicts(run, i, (i + 1) % finding->cycle_length,
                                  isolation_dependency_name(finding->links[i].kind));
@@ -41,16 +41,16 @@ static void report_violation(struct guest_run *run, const struct isolation_resul
     const struct custom *custom = service_custom(run);
     const struct custom_op *first = custom->ops[result->finding.links[0].txn];
     const struct custom_op *last = custom->ops[result->finding.last];
-    char room[ISOLATION_LINE_BYTES];
+    char buffer[ISOLATION_LINE_BYTES];
     struct text text;
 
     service_run(run)->checks.violated = true;
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     isolation_put_violation(&text, &custom->lists, result);
-    guest_fail_at(run, "isolated", last->client, last->ended_us, span_text(room));
-    text_init(&text, room, sizeof(room));
+    guest_fail_at(run, "isolated", last->client, last->ended_us, span_text(buffer));
+    text_init(&text, buffer, sizeof(buffer));
     isolation_put_title(&text, &result->finding);
-    guest_explain(run, "isolated", room,
+    guest_explain(run, "isolated", buffer,
                   service_suspect(run, service_task_with_tag(run, first->tag),
                                   service_task_with_tag(run, last->tag)));
     list_transactions(run, &result->finding);

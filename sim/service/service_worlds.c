@@ -80,7 +80,7 @@ const char *const *service_worlds(struct service_whole *whole)
     uint32_t own_count = 0;
     uint32_t count = 0;
     const char **lines;
-    char room[300];
+    char buffer[300];
     struct text line;
 
     while (own != NULL && own[own_count] != NULL) {
@@ -90,7 +90,7 @@ const char *const *service_worlds(struct service_whole *whole)
     if (lines == NULL) {
         return NULL;
     }
-    text_init(&line, room, sizeof(room));
+    text_init(&line, buffer, sizeof(buffer));
     if (!has_line(own, "cluster")) {
         text_format(&line, "cluster   %s", whole->inner->name);
         lines[count++] = take_line(whole, &line);

@@ -17,13 +17,13 @@ bool templates_can_reach(const struct run *run, const struct offer *offer)
 static void say(struct run *run, const struct execution *execution, const char *words)
 {
     const struct span name = execution->offer->command.name;
-    char room[320];
+    char buffer[320];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%.*s #%u %s", (int)name.len, (const char *)name.at, execution->task.number,
                 words);
-    guest_say(run->face, GUEST_SAY_CLIENT, execution->task.host, span_text(room));
+    guest_say(run->face, GUEST_SAY_CLIENT, execution->task.host, span_text(buffer));
 }
 
 static void take_off_list(struct templates_run *tests, const struct execution *execution)
@@ -55,17 +55,17 @@ static void take_end(struct run *run, struct task *task)
     const bool met_fault =
         execution->began_in_fault || evidence_faults(run_evidence(run)) > execution->earlier_faults;
     const bool fails = task->state == TASK_FAILED && !is_excused(run, execution, met_fault);
-    char room[80];
+    char buffer[80];
     struct text words;
 
-    text_init(&words, room, sizeof(room));
+    text_init(&words, buffer, sizeof(buffer));
     text_str(&words, task->state == TASK_KILLED ? "is killed" : "ends with ");
     if (task->state != TASK_KILLED) {
         programs_put_end(task->code, &words);
         guest_check_meets(run->face, run_find_check(run, OUTPUT_COMMAND_CHECK),
                           task->state == TASK_SUCCEEDED || fails);
     }
-    say(run, execution, room);
+    say(run, execution, buffer);
     guest_op_end(run->face, execution->op->tag, fates[task->state], (struct span){0});
     take_off_list(tests, execution);
     run_count(run, EVIDENCE_COMMANDS);

@@ -100,7 +100,7 @@ static void review_commands(struct run *run)
 {
     const struct templates_run *tests = templates_of(run);
     const uint32_t *offered = tests->progress.offered;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     for (const struct offer *it = tests->offers; it < tests->offers + tests->offer_count; it++) {
@@ -108,11 +108,11 @@ static void review_commands(struct run *run)
 
         if ((it->has_started || templates_name(tests->selection, name)) &&
             !has_succeeded_anywhere(tests, name)) {
-            text_init(&why, room, sizeof(room));
+            text_init(&why, buffer, sizeof(buffer));
             text_format(&why, "the command %.*s has never %s" MARK, (int)name.len,
                         (const char *)name.at, it->has_started ? "succeeded" : "started");
             run_noop_part(run, tests->line, (uint32_t)hash_bytes(name, 0) | NAMED,
-                          "never-succeeded", room);
+                          "never-succeeded", buffer);
         }
     }
     if (offered[TEST_EVENTUALLY] + offered[TEST_FINALLY] > 0 &&
@@ -128,16 +128,16 @@ static void review_commands(struct run *run)
 static void review_assertions(struct run *run)
 {
     const struct assertions *all = output_of(run)->assertions;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     for (uint32_t i = 0; all != NULL && i < all->count; i++) {
         if (all->at[i].awaited && !all->at[i].is_command) {
-            text_init(&why, room, sizeof(room));
+            text_init(&why, buffer, sizeof(buffer));
             assertions_put_unmet(all, i, &why);
             text_str(&why, MARK);
             run_noop_part(run, templates_of(run)->line, (uint32_t)all->at[i].id | NAMED,
-                          "never-held", room);
+                          "never-held", buffer);
         }
     }
 }
@@ -146,19 +146,19 @@ static void review_assertions(struct run *run)
 static void warn_of_exit(struct run *run)
 {
     const struct templates_run *tests = templates_of(run);
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     for (uint32_t i = 0; tests->phase != TESTS_DONE && i < tests->offer_count; i++) {
         const struct run_process *host = &run->processes[tests->offers[i].process];
 
         if (host->client && host->down && host->exited) {
-            text_init(&why, room, sizeof(room));
+            text_init(&why, buffer, sizeof(buffer));
             text_format(&why,
                         "%s has exited, so its test commands could not run; end its command with "
                         "`sleep infinity`",
                         host->name);
-            guest_warn(run->face, "host-exited", span_text(room));
+            guest_warn(run->face, "host-exited", span_text(buffer));
         }
     }
 }

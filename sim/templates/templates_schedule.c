@@ -130,17 +130,17 @@ static void begin_workload(struct run *run)
 static void report_set_up(struct run *run, uint64_t limit_us)
 {
     const struct execution *first = templates_of(run)->running;
-    char room[RUN_STORY_TEXT_BYTES];
+    char buffer[RUN_STORY_TEXT_BYTES];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_str(&why, "the set-up is not complete after ");
     scenario_print_time(&why, (int64_t)limit_us);
     text_str(&why, ": ");
     exits_of(run)->advice = templates_explain_set_up(run, &why);
     guest_fail_by(run->face, OUTPUT_SETUP_CHECK,
                   first != NULL ? first->task.host : templates_of(run)->offers[0].process,
-                  strchr(room, ':') + 2, span_text(room));
+                  strchr(buffer, ':') + 2, span_text(buffer));
 }
 
 static bool hosts_are_up(const struct run *run)
@@ -193,13 +193,13 @@ static void put_overdue(const struct run *run, const struct execution *execution
 
 static void kill_overdue(struct run *run, struct execution *execution)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     put_overdue(run, execution, &why);
     text_str(&why, ", so it was killed; look for a hang, or raise recovery=");
-    guest_warn(run->face, "command-overdue", span_text(room));
+    guest_warn(run->face, "command-overdue", span_text(buffer));
     task_kill(run, &execution->task);
 }
 
@@ -231,12 +231,12 @@ static void continue_draining(struct run *run, bool overdue)
 static void report_last(struct run *run)
 {
     const struct execution *last = templates_of(run)->running;
-    char room[RUN_STORY_TEXT_BYTES];
+    char buffer[RUN_STORY_TEXT_BYTES];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     put_overdue(run, last, &why);
-    task_report_hang(run, &last->task, OUTPUT_COMMAND_CHECK, last->offer->command.name, room);
+    task_report_hang(run, &last->task, OUTPUT_COMMAND_CHECK, last->offer->command.name, buffer);
 }
 
 /* ---- events ---- */
@@ -276,16 +276,16 @@ void templates_verify(struct run *run)
 static void spoil(struct run *run, const struct execution *execution)
 {
     const struct span name = execution->offer->command.name;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%.*s has met a fault and has not succeeded, so the tests end there; %s",
                 (int)name.len, (const char *)name.at,
                 execution->offer->command.kind == TEST_FIRST
                     ? "begin the faults after `when formed`"
                     : "end all faults before `verify`");
-    guest_warn(run->face, "command-disturbed", span_text(room));
+    guest_warn(run->face, "command-disturbed", span_text(buffer));
     enter(run, TESTS_SPOILT);
 }
 

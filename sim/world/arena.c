@@ -156,21 +156,21 @@ struct mem *arena_world_mem(struct arena *arena)
 
 /* Of every two blocks of one size, give out the second one first, so that code that sorts by
  * pointers gets another order than in the normal run. */
-static void *arena_get_swapped(struct arena_room *room, struct mem *mem, size_t size)
+static void *arena_get_swapped(struct arena_room *buffer, struct mem *mem, size_t size)
 {
     size_t kind = (size - 1) / 16;
     uint64_t bit = 1ull << (kind % 64);
-    void *first = room->get(mem, size);
+    void *first = buffer->get(mem, size);
     void *second;
 
     if (size > ARENA_SWAP_MAX || first == NULL) {
         return first;
     }
-    room->swapped[kind / 64] ^= bit;
-    if ((room->swapped[kind / 64] & bit) == 0) {
+    buffer->swapped[kind / 64] ^= bit;
+    if ((buffer->swapped[kind / 64] & bit) == 0) {
         return first;
     }
-    second = room->get(mem, size);
+    second = buffer->get(mem, size);
     if (second == NULL) {
         return first;
     }
@@ -181,14 +181,14 @@ static void *arena_get_swapped(struct arena_room *room, struct mem *mem, size_t 
 /* Replaces the allocation function of the region, to notice when memory runs out. */
 static void *arena_get(struct mem *mem, size_t size)
 {
-    struct arena_room *room = (struct arena_room *)(void *)mem - 1;
+    struct arena_room *buffer = (struct arena_room *)(void *)mem - 1;
     void *at = NULL;
 
-    if (size <= room->limit_bytes && mem->used_bytes <= room->limit_bytes - size) {
-        at = room->swaps != 0 ? arena_get_swapped(room, mem, size) : room->get(mem, size);
+    if (size <= buffer->limit_bytes && mem->used_bytes <= buffer->limit_bytes - size) {
+        at = buffer->swaps != 0 ? arena_get_swapped(buffer, mem, size) : buffer->get(mem, size);
     }
     if (at == NULL) {
-        room->exhausted(room->context);
+        buffer->exhausted(buffer->context);
     }
     return at;
 }
@@ -196,16 +196,17 @@ static void *arena_get(struct mem *mem, size_t size)
 struct mem *arena_add(struct arena *arena, uint32_t index, uint8_t fill, arena_exhausted *exhausted,
                       void *context)
 {
-    struct arena_room *room = arena_room_at(arena, index);
+    struct arena_room *buffer = arena_room_at(arena, index);
     struct mem *mem;
 
     if (arena->stride > arena->bytes - arena->world_bytes ||
         index >= (arena->bytes - arena->world_bytes) / arena->stride) {
         return NULL;
     }
-    ARENA_UNPOISON(room, sizeof(*room)); /* an earlier world may have had its headers elsewhere */
-    mem = mem_region_mem(mem_region_init(room + 1, arena->stride - sizeof(*room), fill));
-    *room = (struct arena_room){
+    ARENA_UNPOISON(buffer,
+                   sizeof(*buffer)); /* an earlier world may have had its headers elsewhere */
+    mem = mem_region_mem(mem_region_init(buffer + 1, arena->stride - sizeof(*buffer), fill));
+    *buffer = (struct arena_room){
         .get = mem->get,
         .exhausted = exhausted,
         .context = context,

@@ -44,10 +44,10 @@ static uint64_t buggify_next(struct sim_process *p)
 
 static void buggify_refuse(struct sim *sim, const char *site)
 {
-    char room[240];
+    char buffer[240];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_str(&why, sim->stepping->name);
     text_str(&why, " calls guest_buggify with a site that is not in the guest's buggify_sites: \"");
     text_quoted(&why, span_text(site == NULL ? "" : site));

@@ -113,13 +113,13 @@ static struct sim_scheduled *scheduled_new(struct sim *sim)
         return scheduled;
     }
     if (sim->scheduled_count == sim->scheduled_room) {
-        uint32_t room = sim->scheduled_room * 2;
-        struct sim_scheduled **grown = sim_get(sim, room * sizeof(*grown));
+        uint32_t capacity = sim->scheduled_room * 2;
+        struct sim_scheduled **grown = sim_get(sim, capacity * sizeof(*grown));
 
         memcpy(grown, sim->scheduled, sim->scheduled_count * sizeof(*grown));
         sim_put(sim, sim->scheduled, sim->scheduled_room * sizeof(*grown));
         sim->scheduled = grown;
-        sim->scheduled_room = room;
+        sim->scheduled_room = capacity;
     }
     scheduled = sim_get_zero(sim, sizeof(*scheduled));
     scheduled->index = sim->scheduled_count;

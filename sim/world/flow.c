@@ -21,12 +21,12 @@ void sim_flow_init(struct sim *sim, struct sim_conn *conn, uint32_t side)
     struct sim_flow *flow = &conn->flows[side];
     uint8_t *at = flow->at;
     struct sim_segment *segments = flow->segments;
-    uint64_t room = flow->room;
+    uint64_t capacity = flow->room;
     uint32_t segment_room = flow->segment_room;
     uint32_t socket_bytes = sim->processes[conn->ends[0].process]->reader.socket_bytes;
 
     *flow = (struct sim_flow){
-        .at = at, .room = room, .segments = segments, .segment_room = segment_room};
+        .at = at, .room = capacity, .segments = segments, .segment_room = segment_room};
     flow->socket_bytes = socket_bytes != 0 ? socket_bytes : SEND_LOW_MARK;
     ring_init(&flow->passages, sim->mem, sizeof(struct sim_passage));
     flow->coded = conn->codec != NULL &&
@@ -91,8 +91,8 @@ void sim_flow_arm(struct sim *sim, struct sim_conn *conn, uint32_t side)
 
 static void flow_widen_segments(struct sim *sim, struct sim_flow *flow)
 {
-    uint32_t room = flow->segment_room == 0 ? 8 : flow->segment_room * 2;
-    struct sim_segment *grown = sim_get(sim, room * sizeof(*grown));
+    uint32_t capacity = flow->segment_room == 0 ? 8 : flow->segment_room * 2;
+    struct sim_segment *grown = sim_get(sim, capacity * sizeof(*grown));
 
     for (uint32_t i = 0; i < flow->segment_count; i++) {
         grown[i] = *sim_flow_segment(flow, i);
@@ -100,7 +100,7 @@ static void flow_widen_segments(struct sim *sim, struct sim_flow *flow)
     sim_put(sim, flow->segments, flow->segment_room * sizeof(*grown));
     flow->segments = grown;
     flow->segment_head = 0;
-    flow->segment_room = room;
+    flow->segment_room = capacity;
 }
 
 /* Put everything before `end` that is not in a segment yet into one that arrives at `due_us`, but
@@ -171,19 +171,19 @@ static void flow_reserve(struct sim *sim, struct sim_flow *flow, size_t len)
     if ((live + len) * 2 <= flow->room) {
         memmove(flow->at, sim_flow_byte(flow, keep), live);
     } else {
-        uint64_t room = flow->room == 0 ? FLOW_ROOM_FIRST : flow->room;
+        uint64_t capacity = flow->room == 0 ? FLOW_ROOM_FIRST : flow->room;
         uint8_t *grown;
 
-        while (room < (live + len) * 2) {
-            room *= 2;
+        while (capacity < (live + len) * 2) {
+            capacity *= 2;
         }
-        grown = sim_get(sim, room);
+        grown = sim_get(sim, capacity);
         if (live > 0) {
             memcpy(grown, sim_flow_byte(flow, keep), live);
         }
         sim_put(sim, flow->at, flow->room);
         flow->at = grown;
-        flow->room = room;
+        flow->room = capacity;
     }
     flow->start = keep;
 }

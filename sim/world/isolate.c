@@ -189,15 +189,15 @@ uint64_t libc_random(void)
 
 void libc_refuse(const char *name, const char *why)
 {
-    char room[200];
+    char buffer[200];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "a process calls ");
     text_str(&text, name);
     text_str(&text, "(): ");
     text_str(&text, why);
-    ensure_failed(room, isolate.process->name, 0);
+    ensure_failed(buffer, isolate.process->name, 0);
 }
 
 /* ---- for object.c ---- */

@@ -25,16 +25,16 @@ void sim_pairs_grow(struct sim *sim)
     uint32_t newest = sim->process_count - 1;
 
     if (newest >= sim->pair_room) {
-        uint32_t room = sim->pair_room == 0 ? 8 : sim->pair_room * 2;
-        struct sim_pair *pairs = sim_get(sim, (size_t)room * room * sizeof(*pairs));
+        uint32_t capacity = sim->pair_room == 0 ? 8 : sim->pair_room * 2;
+        struct sim_pair *pairs = sim_get(sim, (size_t)capacity * capacity * sizeof(*pairs));
 
         for (uint32_t from = 0; from < newest; from++) {
-            memcpy(&pairs[(size_t)from * room], &sim->pairs[(size_t)from * sim->pair_room],
+            memcpy(&pairs[(size_t)from * capacity], &sim->pairs[(size_t)from * sim->pair_room],
                    newest * sizeof(*pairs));
         }
         sim_put(sim, sim->pairs, (size_t)sim->pair_room * sim->pair_room * sizeof(*pairs));
         sim->pairs = pairs;
-        sim->pair_room = room;
+        sim->pair_room = capacity;
     }
     for (uint32_t i = 0; i < newest; i++) {
         *sim_pair_at(sim, i, newest) = (struct sim_pair){.link = sim->link_default};

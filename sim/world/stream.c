@@ -111,13 +111,13 @@ static struct sim_conn *conn_make(struct sim *sim)
         sim->conn_free = conn->next_free;
     } else {
         if (sim->conn_count == sim->conn_room) {
-            uint32_t room = sim->conn_room * 2;
-            struct sim_conn **grown = sim_get(sim, room * sizeof(*grown));
+            uint32_t capacity = sim->conn_room * 2;
+            struct sim_conn **grown = sim_get(sim, capacity * sizeof(*grown));
 
             memcpy(grown, sim->conns, sim->conn_count * sizeof(*grown));
             sim_put(sim, sim->conns, sim->conn_room * sizeof(*grown));
             sim->conns = grown;
-            sim->conn_room = room;
+            sim->conn_room = capacity;
         }
         conn = sim_get_zero(sim, sizeof(*conn));
         conn->index = sim->conn_count;

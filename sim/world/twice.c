@@ -48,19 +48,19 @@ static void twice_line(void *context, struct span line)
 static void twice_record(struct sim_journal *journal, uint32_t mark)
 {
     if (journal->count == journal->room) {
-        uint64_t room = journal->room == 0 ? TWICE_ROOM_FIRST : journal->room * 2;
+        uint64_t capacity = journal->room == 0 ? TWICE_ROOM_FIRST : journal->room * 2;
         uint32_t *grown;
 
         if (journal->room >= TWICE_ROOM_MAX) {
             return;
         }
-        grown = realloc(journal->marks, room * sizeof(*grown));
+        grown = realloc(journal->marks, capacity * sizeof(*grown));
         if (grown == NULL) {
             journal->failed = true;
             return;
         }
         journal->marks = grown;
-        journal->room = room;
+        journal->room = capacity;
     }
     journal->marks[journal->count++] = mark;
 }

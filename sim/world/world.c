@@ -148,13 +148,13 @@ uint32_t sim_add(struct sim *sim, const char *name, const struct process_ops *op
 
     ENSURE(strlen(name) <= SIM_NAME_MAX);
     if (sim->process_count == sim->process_room) {
-        uint32_t room = sim->process_room * 2;
-        struct sim_process **grown = sim_get(sim, room * sizeof(*grown));
+        uint32_t capacity = sim->process_room * 2;
+        struct sim_process **grown = sim_get(sim, capacity * sizeof(*grown));
 
         memcpy(grown, sim->processes, sim->process_count * sizeof(*grown));
         sim_put(sim, sim->processes, sim->process_room * sizeof(*grown));
         sim->processes = grown;
-        sim->process_room = room;
+        sim->process_room = capacity;
     }
     if (config.len > 0) {
         memcpy(copy, config.at, config.len);

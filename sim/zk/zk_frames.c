@@ -211,13 +211,13 @@ static int32_t print_int(struct printer *printer, char kind)
 static void print_long(struct printer *printer, bool hexadecimal)
 {
     const uint8_t *at = print_begin(printer, 8);
-    char room[32];
+    char buffer[32];
     struct text text;
 
     if (at == NULL) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (hexadecimal && (int64_t)peek_u64(at) != -1 && peek_u64(at) != 0) {
         text_str(&text, "0x");
         text_hex(&text, peek_u64(at));
@@ -225,7 +225,7 @@ static void print_long(struct printer *printer, bool hexadecimal)
         text_i64(&text, (int64_t)peek_u64(at));
     }
     text_char(&text, 'L');
-    put(printer->out, room);
+    put(printer->out, buffer);
 }
 
 static bool print_bool(struct printer *printer)

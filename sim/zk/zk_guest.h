@@ -317,10 +317,10 @@ uint32_t zk_process(const struct zk_run *zk, int64_t sid);
 bool zk_view(const struct zk_run *zk, uint32_t process, struct server_view *view);
 /* Make room for an item with index `count` in an array of run->mem; new items are zero. False: no
  * memory. */
-bool zk_reserve(struct zk_run *zk, void *array, uint32_t *room, uint32_t count, size_t item);
+bool zk_reserve(struct zk_run *zk, void *array, uint32_t *capacity, uint32_t count, size_t item);
 struct span zk_copy(struct zk_run *zk, struct span span);
 /* Begin a text of ZK_WORDS_MAX bytes with the name of a process. */
-void zk_text_begin(const struct zk_run *zk, struct text *text, char *room, uint32_t process);
+void zk_text_begin(const struct zk_run *zk, struct text *text, char *buffer, uint32_t process);
 void zk_text_server(const struct zk_run *zk, struct text *text, int64_t sid);
 /* "0x1000a3", followed by "(c1)" if it is a session of a client here. */
 void zk_text_session(const struct zk_run *zk, struct text *text, int64_t session);

@@ -83,9 +83,9 @@ bool zk_view(const struct zk_run *zk, uint32_t process, struct server_view *view
     return true;
 }
 
-bool zk_reserve(struct zk_run *zk, void *array, uint32_t *room, uint32_t count, size_t item)
+bool zk_reserve(struct zk_run *zk, void *array, uint32_t *capacity, uint32_t count, size_t item)
 {
-    if (!mem_reserve(zk->run->mem, array, room, count, item)) {
+    if (!mem_reserve(zk->run->mem, array, capacity, count, item)) {
         zk->ledger.failed = true;
         return false;
     }
@@ -103,9 +103,9 @@ struct span zk_copy(struct zk_run *zk, struct span span)
     return span_make(at, span.len);
 }
 
-void zk_text_begin(const struct zk_run *zk, struct text *text, char *room, uint32_t process)
+void zk_text_begin(const struct zk_run *zk, struct text *text, char *buffer, uint32_t process)
 {
-    text_init(text, room, ZK_WORDS_MAX);
+    text_init(text, buffer, ZK_WORDS_MAX);
     text_str(text, sim_name(zk->run->sim, process));
 }
 

@@ -96,10 +96,10 @@ static bool put_quorum_sections(struct text *jaas, struct span peer)
 bool zk_sasl_print_jaas(const struct guest_value *users, const struct guest_value *peer,
                         const struct guest_value *jaas, struct text *config)
 {
-    char room[ZK_CONFIG_MAX];
+    char buffer[ZK_CONFIG_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (jaas->given) { /* first, so that errors have its line numbers */
         text_span(&text, jaas->text);
         text_char(&text, '\n');
@@ -109,7 +109,7 @@ bool zk_sasl_print_jaas(const struct guest_value *users, const struct guest_valu
         return false;
     }
     if (text.len > 0) {
-        properties_print(config, span_text("terrarium.jaas"), span_make(room, text.len));
+        properties_print(config, span_text("terrarium.jaas"), span_make(buffer, text.len));
         text_char(config, '\n');
     }
     config->cut = config->cut || text.cut;

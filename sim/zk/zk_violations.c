@@ -163,10 +163,10 @@ void zk_fail(struct zk_run *zk, enum zk_check check, const struct text *text)
 void zk_fail_zxid(struct zk_run *zk, enum zk_check check, uint32_t process, const char *does,
                   int64_t zxid, const char *what)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_str(&text, does);
     zk_text_zxid(&text, zxid);
     text_str(&text, what);
@@ -176,10 +176,10 @@ void zk_fail_zxid(struct zk_run *zk, enum zk_check check, uint32_t process, cons
 void zk_fail_session(struct zk_run *zk, enum zk_check check, uint32_t process, const char *does,
                      const struct zk_session *session, const char *what)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, sim_name(zk->run->sim, process));
     text_str(&text, does);
     zk_text_session(zk, &text, session->id);

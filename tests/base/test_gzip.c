@@ -45,7 +45,7 @@ static void pack(struct span text, size_t piece)
 }
 
 /* Decompress into `back`; returns the number of bytes. */
-static size_t unpack(struct span input, size_t piece, size_t room, bool *whole)
+static size_t unpack(struct span input, size_t piece, size_t capacity, bool *whole)
 {
     struct gunzip *gunzip = gunzip_make(&heap.mem);
     size_t total = 0;
@@ -57,10 +57,10 @@ static size_t unpack(struct span input, size_t piece, size_t room, bool *whole)
         size_t len;
 
         do {
-            size_t size = sizeof(back) - total < room ? sizeof(back) - total : room;
+            size_t size = sizeof(back) - total < capacity ? sizeof(back) - total : capacity;
             ck_assert_int_eq(gunzip_next(gunzip, &rest, back + total, size, &len), ERR_OK);
             total += len;
-        } while (len == room);
+        } while (len == capacity);
         ck_assert_uint_eq(rest.len, 0);
     }
     *whole = gunzip_is_whole(gunzip);

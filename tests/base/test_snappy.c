@@ -33,7 +33,7 @@ static void pack(const char *bytes, size_t len)
 }
 #define PACK(text) pack(text, sizeof(text) - 1)
 
-static enum err unpack(size_t piece, size_t room, size_t *total, bool *whole)
+static enum err unpack(size_t piece, size_t capacity, size_t *total, bool *whole)
 {
     struct unsnappy *unsnappy = unsnappy_make(&heap.mem);
     enum err err = ERR_OK;
@@ -46,10 +46,10 @@ static enum err unpack(size_t piece, size_t room, size_t *total, bool *whole)
             span_make(packed + at, packed_len - at < piece ? packed_len - at : piece);
 
         do {
-            ck_assert_uint_le(*total + room, sizeof(back));
-            err = unsnappy_next(unsnappy, &rest, back + *total, room, &len);
+            ck_assert_uint_le(*total + capacity, sizeof(back));
+            err = unsnappy_next(unsnappy, &rest, back + *total, capacity, &len);
             *total += len;
-        } while (err == ERR_OK && len == room);
+        } while (err == ERR_OK && len == capacity);
         ck_assert(err != ERR_OK || rest.len == 0);
     }
     *whole = unsnappy_is_whole(unsnappy);

@@ -36,20 +36,20 @@ END_TEST
 
 START_TEST(test_what_does_not_fit_is_cut_and_ended)
 {
-    for (size_t room = 1; room < 12; room++) {
+    for (size_t capacity = 1; capacity < 12; capacity++) {
         char at[16];
         struct text text;
 
         memset(at, '!', sizeof(at));
-        text_init(&text, at, room);
+        text_init(&text, at, capacity);
         text_str(&text, "0123");
         text_span(&text, span_text("4567"));
         text_char(&text, '8');
         text_char(&text, '9');
-        ck_assert(strlen(at) == (room - 1 < 10 ? room - 1 : 10));
+        ck_assert(strlen(at) == (capacity - 1 < 10 ? capacity - 1 : 10));
         ck_assert(strncmp(at, "0123456789", strlen(at)) == 0);
-        ck_assert(text.cut == (room < 11));
-        ck_assert(at[room] == '!');
+        ck_assert(text.cut == (capacity < 11));
+        ck_assert(at[capacity] == '!');
     }
 }
 END_TEST

@@ -33,16 +33,16 @@ static void put_params(const char *owner, const struct guest_param *params, uint
 {
     for (uint32_t i = 0; i < count; i++) {
         char choices[WORD_MAX];
-        char room[WORD_MAX];
+        char buffer[WORD_MAX];
 
         put(owner, params[i].name);
         if (params[i].words == NULL) {
             continue;
         }
         snprintf(choices, sizeof(choices), "%s", params[i].words);
-        snprintf(room, sizeof(room), "%s.%s", owner, params[i].name);
+        snprintf(buffer, sizeof(buffer), "%s.%s", owner, params[i].name);
         for (char *rest = choices, *word; (word = strsep(&rest, "|")) != NULL;) {
-            put(room, word);
+            put(buffer, word);
         }
     }
 }

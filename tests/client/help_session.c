@@ -63,7 +63,7 @@ void heard_reply(void *context, const struct terrarium_reply *reply)
 }
 
 /* Copy the next entry; false when none comes. */
-static bool heard_next(struct heard *heard, char *words, size_t room)
+static bool heard_next(struct heard *heard, char *words, size_t capacity)
 {
     struct timespec until;
     bool found;
@@ -76,7 +76,7 @@ static bool heard_next(struct heard *heard, char *words, size_t room)
     }
     found = heard->taken < heard->count;
     if (found) {
-        snprintf(words, room, "%s", heard->words[heard->taken]);
+        snprintf(words, capacity, "%s", heard->words[heard->taken]);
         heard->taken++;
     }
     pthread_mutex_unlock(&heard->lock);
@@ -122,9 +122,9 @@ void session_servers(struct rig *rig, uint32_t count)
     rig_start_all(rig);
 }
 
-const char *session_host(const struct rig *rig, char *text, size_t room)
+const char *session_host(const struct rig *rig, char *text, size_t capacity)
 {
-    snprintf(text, room, "127.0.0.1:%d", rig->servers[0].client);
+    snprintf(text, capacity, "127.0.0.1:%d", rig->servers[0].client);
     return text;
 }
 

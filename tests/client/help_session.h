@@ -37,7 +37,7 @@ void heard_nothing(struct heard *heard);
 /* Make a rig of `count` servers with short ticks, and wait until all serve. */
 void session_servers(struct rig *rig, uint32_t count);
 /* "127.0.0.1:PORT" of the first server; returns `text`. */
-const char *session_host(const struct rig *rig, char *text, size_t room);
+const char *session_host(const struct rig *rig, char *text, size_t capacity);
 /* A connected client of the rig's servers. */
 struct terrarium *session_open(const struct rig *rig, const char *chroot, struct heard *heard);
 /* The code must be OK. */

@@ -36,7 +36,7 @@ static long long column(const char *names, const char *values, const char *name)
     return atoll(values);
 }
 
-static int run_bench(const char *arguments, char *names, char *values, size_t room)
+static int run_bench(const char *arguments, char *names, char *values, size_t capacity)
 {
     char command[512], host[64];
     FILE *pipe;
@@ -48,8 +48,8 @@ static int run_bench(const char *arguments, char *names, char *values, size_t ro
              host);
     pipe = popen(command, "r");
     ck_assert_ptr_nonnull(pipe);
-    ck_assert_ptr_nonnull(fgets(names, (int)room, pipe));
-    ck_assert_ptr_nonnull(fgets(values, (int)room, pipe));
+    ck_assert_ptr_nonnull(fgets(names, (int)capacity, pipe));
+    ck_assert_ptr_nonnull(fgets(values, (int)capacity, pipe));
     return pclose(pipe);
 }
 

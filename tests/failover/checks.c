@@ -102,10 +102,10 @@ static void print_trace(uint32_t host, const struct effect *effect)
 #undef X
     };
     const uint64_t numbers[] = {effect->a, effect->b, effect->c};
-    char room[512];
+    char buffer[512];
     struct text text;
 
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     for (uint32_t i = 0; i < 3; i++) {
         ENSURE(names[effect->id].numbers[i] != NULL);
         if (names[effect->id].numbers[i][0] != '\0') {
@@ -116,7 +116,7 @@ static void print_trace(uint32_t host, const struct effect *effect)
         text_str(&text, ": ");
         text_span(&text, effect->bytes);
     }
-    model_print(host, "  %s%s", names[effect->id].word, room);
+    model_print(host, "  %s%s", names[effect->id].word, buffer);
 }
 
 void checks_on_trace(uint32_t host, const struct effect *effect)

@@ -66,7 +66,7 @@ void fault_inject(struct fault fault)
     world.step++;
 }
 
-const char *fault_word(struct fault fault, char room[WORD_MAX])
+const char *fault_word(struct fault fault, char buffer[WORD_MAX])
 {
     static const char *const crashes[] = {[FAULT_KILL] = "kill",
                                           [FAULT_KILL_LONG] = "kill-long",
@@ -74,13 +74,13 @@ const char *fault_word(struct fault fault, char room[WORD_MAX])
                                           [FAULT_POWER_LONG] = "power-long"};
 
     if (fault.kind == FAULT_TIMER) {
-        snprintf(room, WORD_MAX, "%u:timer", fault.step);
+        snprintf(buffer, WORD_MAX, "%u:timer", fault.step);
     } else if (fault.kind == FAULT_SILENCE) {
-        snprintf(room, WORD_MAX, "%u:silence", fault.step);
+        snprintf(buffer, WORD_MAX, "%u:silence", fault.step);
     } else if (fault.kind == FAULT_RESET) {
-        snprintf(room, WORD_MAX, "%u:reset:s%u:s%u", fault.step, fault.host + 1, fault.other + 1);
+        snprintf(buffer, WORD_MAX, "%u:reset:s%u:s%u", fault.step, fault.host + 1, fault.other + 1);
     } else {
-        snprintf(room, WORD_MAX, "%u:%s:s%u", fault.step, crashes[fault.kind], fault.host + 1);
+        snprintf(buffer, WORD_MAX, "%u:%s:s%u", fault.step, crashes[fault.kind], fault.host + 1);
     }
-    return room;
+    return buffer;
 }

@@ -39,10 +39,10 @@ static double cpu_seconds(void)
 static bool inject_named(const char *word)
 {
     struct fault faults[CHOICES_MAX];
-    char room[WORD_MAX];
+    char buffer[WORD_MAX];
 
     for (uint32_t i = faults_list(faults); i-- > 0;) {
-        if (strcmp(fault_word(faults[i], room), word) == 0) {
+        if (strcmp(fault_word(faults[i], buffer), word) == 0) {
             search.path[search.path_len++] = faults[i];
             fault_inject(faults[i]);
             model_settle();

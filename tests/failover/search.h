@@ -28,7 +28,7 @@ uint32_t faults_list(struct fault faults[CHOICES_MAX]);
 /* model_settle must follow. */
 void fault_inject(struct fault fault);
 /* Such as "12:reset:s1:s2". */
-const char *fault_word(struct fault fault, char room[WORD_MAX]);
+const char *fault_word(struct fault fault, char buffer[WORD_MAX]);
 
 /* ---- starts.c ---- */
 struct start {

@@ -17,11 +17,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct scenario *scenario = NULL;
     struct mem_heap heap;
     struct bytes text;
-    char room[300];
+    char buffer[300];
     struct text why;
     uint64_t hash;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (!genome_parse(span_make(data, size), &first, &why)) {
         ENSURE(why.len > 0);
         return 0;

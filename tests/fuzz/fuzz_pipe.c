@@ -88,7 +88,7 @@ static void expect_field(struct guest_look *look, const char *group, struct span
 /* A response is rejected exactly if there is a reason. */
 static void read_as_queries(void)
 {
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
     char reason_room[20];
     struct text why;
     struct text reason;
@@ -96,7 +96,7 @@ static void read_as_queries(void)
     bool holds = false;
     bool valid;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_init(&reason, reason_room, sizeof(reason_room));
     valid = pipe_read_test(trial.run, trial.response, &holds, &answer, &why);
     ENSURE(valid == (why.len == 0));
@@ -105,7 +105,7 @@ static void read_as_queries(void)
     expect_utf8(span_make(reason.at, reason.len));
     expect_utf8(span_make(why.at, why.len));
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     valid = pipe_read_look(trial.response, expect_field, NULL, &why);
     ENSURE(valid == (why.len == 0));
     expect_utf8(span_make(why.at, why.len));
@@ -113,7 +113,7 @@ static void read_as_queries(void)
     for (uint32_t packet = 0; packet < 2; packet++) {
         struct span content = {0};
 
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         valid = pipe_read_resigned(trial.response, packet == 1, &content, &why);
         ENSURE(valid == (why.len == 0));
         ENSURE(packet == 1 || content.len == 0 || pipe_is_json(content));
@@ -125,11 +125,11 @@ static void read_as_queries(void)
 static void step(void *self, const struct input *in, struct fx *fx)
 {
     struct pipe_step taking = {.run = trial.run};
-    char room[PIPE_WHY_MAX];
+    char buffer[PIPE_WHY_MAX];
 
     (void)self;
     (void)in;
-    text_init(&taking.why, room, sizeof(room));
+    text_init(&taking.why, buffer, sizeof(buffer));
     read_as_queries();
     trial.queried = true;
     pipe_take_response(&taking, trial.response, fx);
@@ -289,10 +289,10 @@ static void fuzz_response(bool binary, struct span output)
     struct scenario *scenario = NULL;
     const char *wrong = NULL;
     struct sim_record record;
-    char room[200];
+    char buffer[200];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     ENSURE(pipe_describe(span_text(about), &why));
     pipe_only.guest.server_name = process_name;
     pipe_only.guest.build = build;

@@ -28,14 +28,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t key_len = size == 0 || data[0] >= size ? 0 : data[0];
     struct span key = span_make(data + (size > 0 ? 1 : 0), key_len);
     struct span value = size == 0 ? key : span_make(data + 1 + key_len, size - 1 - key_len);
-    size_t room = 6 * size + 16;
-    char *at = malloc(room);
+    size_t capacity = 6 * size + 16;
+    char *at = malloc(capacity);
     struct properties properties;
     struct mem_heap heap;
     struct text text;
 
     mem_heap_init(&heap, UINT64_C(16) << 20);
-    text_init(&text, at, room);
+    text_init(&text, at, capacity);
     text_str(&text, "a=1\n");
     properties_print(&text, key, value);
     ENSURE(!text.cut);

@@ -30,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sasl_rules *rules = NULL;
     struct mem_heap heap;
     struct text why;
-    char room[768];
+    char buffer[768];
     size_t len;
 
     if (end == NULL) {
@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     len = (size_t)(end - data);
     mem_heap_init(&heap, UINT64_C(64) << 20);
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (sasl_rules_parse(&heap.mem, span_make(end + 1, size - len - 1), &rules, &why) == ERR_OK) {
         check_name(rules, span_make(data, len), &heap.mem);
     } else {

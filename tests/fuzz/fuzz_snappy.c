@@ -26,10 +26,10 @@ static enum err unpack(struct span input, size_t piece, struct bytes *plain, boo
 
         memcpy(copy, input.at + at, len);
         while (err == ERR_OK && got == ROOM_BYTES && plain->len < PLAIN_MAX) {
-            uint8_t room[ROOM_BYTES];
+            uint8_t buffer[ROOM_BYTES];
 
-            err = unsnappy_next(unsnappy, &rest, room, sizeof(room), &got);
-            bytes_raw(plain, room, got);
+            err = unsnappy_next(unsnappy, &rest, buffer, sizeof(buffer), &got);
+            bytes_raw(plain, buffer, got);
         }
         free(copy);
     }

@@ -34,16 +34,16 @@ static void check_signed(struct span span, const char *text)
     ENSURE(expected != ERR_OK || value == (int64_t)(minus ? 0 - magnitude : magnitude));
 }
 
-static void check_print(struct span span, size_t room)
+static void check_print(struct span span, size_t capacity)
 {
     char at[256];
     struct text text;
 
     memset(at, '!', sizeof(at));
-    text_init(&text, at, room);
+    text_init(&text, at, capacity);
     text_quoted(&text, span);
     text_padded(&text, INT64_MIN, (uint32_t)span.len);
-    ENSURE(text.len < room && at[text.len] == '\0' && at[room] == '!');
+    ENSURE(text.len < capacity && at[text.len] == '\0' && at[capacity] == '!');
     for (size_t i = 0; i < text.len; i++) {
         ENSURE(at[i] >= 0x20 && at[i] < 0x7f);
     }

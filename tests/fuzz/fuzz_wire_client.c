@@ -53,12 +53,12 @@ static bool fuzz_request(struct bytes *out, int32_t op, struct span input)
     struct wire_request request;
     struct wire_request part;
     struct text text;
-    char room[TEXT_ROOM];
+    char buffer[TEXT_ROOM];
 
     if (wire_request_decode(op, input, &request) != ERR_OK) {
         return false;
     }
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     client_request_text(&text, &request);
     if (op != OP_MULTI && op != OP_MULTI_READ) {
         wire_request_encode(out, &request);
@@ -77,12 +77,12 @@ static bool fuzz_reply(struct bytes *out, int32_t op, struct span input)
     struct wire_reply reply;
     struct wire_result part;
     struct text text;
-    char room[TEXT_ROOM];
+    char buffer[TEXT_ROOM];
 
     if (wire_reply_decode(op, input, &reply) != ERR_OK) {
         return false;
     }
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     client_reply_text(&text, &reply);
     if (op != OP_MULTI && op != OP_MULTI_READ) {
         wire_reply_encode(out, &reply);

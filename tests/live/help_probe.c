@@ -239,7 +239,7 @@ static int32_t probe_call(struct probe *probe)
 bool probe_wait_end(struct probe *probe, int ms)
 {
     uint64_t limit_us = rig_now_us() + (uint64_t)ms * 1000u;
-    uint8_t room[4096];
+    uint8_t buffer[4096];
 
     for (;;) {
         struct pollfd wait = {.fd = probe->fd, .events = POLLIN};
@@ -248,7 +248,7 @@ bool probe_wait_end(struct probe *probe, int ms)
         if (now_us >= limit_us || poll(&wait, 1, (int)((limit_us - now_us) / 1000) + 1) <= 0) {
             return false;
         }
-        if (recv(probe->fd, room, sizeof room, 0) <= 0) {
+        if (recv(probe->fd, buffer, sizeof buffer, 0) <= 0) {
             return true;
         }
     }

@@ -370,12 +370,12 @@ uint32_t rig_files(const struct rig *rig, uint32_t server)
     return count;
 }
 
-void rig_hosts(const struct rig *rig, char *out, size_t room)
+void rig_hosts(const struct rig *rig, char *out, size_t capacity)
 {
     size_t len = 0;
 
     for (uint32_t i = 0; i < rig->count; i++) {
-        len += (size_t)snprintf(out + len, room - len, "%s127.0.0.1:%d", i > 0 ? "," : "",
+        len += (size_t)snprintf(out + len, capacity - len, "%s127.0.0.1:%d", i > 0 ? "," : "",
                                 rig->servers[i].client);
     }
 }

@@ -63,7 +63,7 @@ uint64_t rig_memory_kib(const struct rig *rig, uint32_t server);
 /* File descriptors in use. */
 uint32_t rig_files(const struct rig *rig, uint32_t server);
 /* "127.0.0.1:P,127.0.0.1:P" of all client ports. */
-void rig_hosts(const struct rig *rig, char *out, size_t room);
+void rig_hosts(const struct rig *rig, char *out, size_t capacity);
 uint64_t rig_now_us(void);
 /* A factor for limits of time and memory, since sanitizers make a program slow and large. */
 uint64_t rig_slowness(void);

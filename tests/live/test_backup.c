@@ -75,18 +75,18 @@ static int request(uint32_t server, const char *head, const void *body, size_t l
 {
     int fd = dial(server);
     char text[512];
-    size_t room = ANSWER_MAX;
+    size_t capacity = ANSWER_MAX;
     size_t have = 0;
     ssize_t more;
     char *end;
 
     free(got.head);
-    got.head = malloc(room + 1);
+    got.head = malloc(capacity + 1);
     snprintf(text, sizeof text,
              "%sHost: localhost\r\nConnection: close\r\nContent-Length: %zu\r\n\r\n", head, len);
     send_all(fd, text, strlen(text));
     send_all(fd, body, len);
-    while ((more = recv(fd, got.head + have, room - have, 0)) > 0) {
+    while ((more = recv(fd, got.head + have, capacity - have, 0)) > 0) {
         have += (size_t)more;
     }
     close(fd);

@@ -27,7 +27,7 @@ static uint64_t figure(const char *figures, const char *name)
 
 /* Run `terrarium bench` on the server; its result is a JSON object. On a slow machine it runs again
  * for longer, until it has measured more than 1,000 operations. */
-static void load(const char *workload, char *figures, size_t room)
+static void load(const char *workload, char *figures, size_t capacity)
 {
     for (int seconds = 2;; seconds *= 2) {
         char command[512];
@@ -39,7 +39,7 @@ static void load(const char *workload, char *figures, size_t room)
                  workload, seconds, rig.servers[0].client, (int)rig.servers[0].pid);
         pipe = popen(command, "r");
         ck_assert_ptr_nonnull(pipe);
-        ck_assert_ptr_nonnull(fgets(figures, (int)room, pipe));
+        ck_assert_ptr_nonnull(fgets(figures, (int)capacity, pipe));
         ck_assert_int_eq(pclose(pipe), 0); /* no error, no session lost */
         printf("%s", figures);
         if (figure(figures, "operations") > 1000) {

@@ -25,9 +25,9 @@ static void teardown(void)
     rig_drop(&rig);
 }
 
-static void path_of(char *path, size_t room, const char *name)
+static void path_of(char *path, size_t capacity, const char *name)
 {
-    snprintf(path, room, "%s/%s", rig.directory, name);
+    snprintf(path, capacity, "%s/%s", rig.directory, name);
 }
 
 /* The CPU time of a server so far. */
@@ -508,17 +508,17 @@ END_TEST
 
 static bool file_has(const char *path, const char *text)
 {
-    char room[65536];
+    char buffer[65536];
     int fd = open(path, O_RDONLY);
     ssize_t got;
 
     if (fd < 0) {
         return false;
     }
-    got = read(fd, room, sizeof room - 1);
+    got = read(fd, buffer, sizeof buffer - 1);
     close(fd);
-    room[got > 0 ? got : 0] = '\0';
-    return strstr(room, text) != NULL;
+    buffer[got > 0 ? got : 0] = '\0';
+    return strstr(buffer, text) != NULL;
 }
 
 START_TEST(test_log_file_is_opened_anew)

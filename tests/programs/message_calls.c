@@ -41,9 +41,9 @@ static long send_with(int fd, int level, int type, const void *value, size_t len
     return sendmmsg(fd, fresh(1, CMSG_SPACE(len)), 1, 0);
 }
 
-static void show_control(int fd, size_t room)
+static void show_control(int fd, size_t capacity)
 {
-    struct msghdr *message = &fresh(4, room)->msg_hdr;
+    struct msghdr *message = &fresh(4, capacity)->msg_hdr;
 
     SHOW(recvmmsg(fd, batch, 1, 0, NULL));
     printf("flags %d, length %zu", message->msg_flags, message->msg_controllen);

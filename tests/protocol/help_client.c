@@ -25,9 +25,9 @@ void bench_setup(void)
 
 void bench_use_region(void)
 {
-    static _Alignas(16) uint8_t room[REGION_BYTES];
+    static _Alignas(16) uint8_t buffer[REGION_BYTES];
 
-    bench_mem = mem_region_mem(mem_region_init(room, sizeof room, 0xa5));
+    bench_mem = mem_region_mem(mem_region_init(buffer, sizeof buffer, 0xa5));
 }
 
 void bench_step(struct input in)

@@ -18,10 +18,10 @@ static uint8_t hex_digit(char c)
     return (uint8_t)(found - digits);
 }
 
-/* Read one word from *at on, with its text in *room. */
-static struct row_word word_read(const char **at, uint8_t **room)
+/* Read one word from *at on, with its text in *buffer. */
+static struct row_word word_read(const char **at, uint8_t **buffer)
 {
-    struct row_word word = {.text = {.at = *room}};
+    struct row_word word = {.text = {.at = *buffer}};
     bool quoted = false;
     const char *c = *at;
 
@@ -30,16 +30,16 @@ static struct row_word word_read(const char **at, uint8_t **room)
             quoted = !quoted;
             word.quoted = true;
         } else if (quoted && c[0] == '\\' && c[1] == 'x') {
-            **room = (uint8_t)(hex_digit(c[2]) << 4 | hex_digit(c[3]));
-            (*room)++;
+            **buffer = (uint8_t)(hex_digit(c[2]) << 4 | hex_digit(c[3]));
+            (*buffer)++;
             c += 3;
         } else {
             c += quoted && *c == '\\' ? 1 : 0;
-            **room = (uint8_t)*c;
-            (*room)++;
+            **buffer = (uint8_t)*c;
+            (*buffer)++;
         }
     }
-    word.text.len = (size_t)(*room - word.text.at);
+    word.text.len = (size_t)(*buffer - word.text.at);
     *at = c;
     return word;
 }
@@ -48,7 +48,7 @@ bool row_read(const char *line, struct row *row)
 {
     const char *end = NULL;
     const char *at = line;
-    uint8_t *room = row->room;
+    uint8_t *buffer = row->room;
     char *behind;
 
     if (line[0] != 'c' || line[1] < '0' || line[1] > '9') {
@@ -66,8 +66,8 @@ bool row_read(const char *line, struct row *row)
             continue;
         }
         ck_assert_uint_lt(row->count, ROW_WORDS);
-        row->words[row->count++] = word_read(&at, &room);
-        ck_assert(room <= row->room + ROW_ROOM);
+        row->words[row->count++] = word_read(&at, &buffer);
+        ck_assert(buffer <= row->room + ROW_ROOM);
     }
     return row->count > 0;
 }

@@ -73,13 +73,13 @@ bool vectors_next(struct vectors *vectors)
     return false;
 }
 
-static void print_hex(char *out, size_t room, struct span span)
+static void print_hex(char *out, size_t capacity, struct span span)
 {
     size_t len = 0;
 
     out[0] = 0;
-    for (size_t i = 0; i < span.len && len + 3 < room; i++) {
-        len += (size_t)snprintf(out + len, room - len, "%02x", span.at[i]);
+    for (size_t i = 0; i < span.len && len + 3 < capacity; i++) {
+        len += (size_t)snprintf(out + len, capacity - len, "%02x", span.at[i]);
     }
 }
 

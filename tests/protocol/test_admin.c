@@ -180,7 +180,7 @@ END_TEST
 /* Clients compare the version with ZooKeeper's. */
 START_TEST(test_version)
 {
-    char room[128];
+    char buffer[128];
     struct text text;
     struct admin admin;
     struct config_error error;
@@ -193,16 +193,16 @@ START_TEST(test_version)
                                   &error),
                      ERR_OK);
     server_get_admin(server, &admin);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     admin_print_version(&admin, &text);
-    ck_assert_str_eq(room, "3.8.5-terrarium.abc, built on 2026-01-02 03:04 UTC");
+    ck_assert_str_eq(buffer, "3.8.5-terrarium.abc, built on 2026-01-02 03:04 UTC");
     config_drop(&server->config);
     ck_assert_int_eq(
         config_parse(&server->config, &heap.mem, span_text("dataDir=/d\nclientPort=1\n"), &error),
         ERR_OK);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     admin_print_version(&admin, &text);
-    ck_assert_str_eq(room, "3.9.4-terrarium, built on 1970-01-01 00:00 UTC");
+    ck_assert_str_eq(buffer, "3.9.4-terrarium, built on 1970-01-01 00:00 UTC");
     config_drop(&server->config);
     end_server();
 }

@@ -150,9 +150,9 @@ START_TEST(test_pairs_that_java_reads)
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct properties properties;
         struct text printed;
-        char room[128];
+        char buffer[128];
 
-        text_init(&printed, room, sizeof(room));
+        text_init(&printed, buffer, sizeof(buffer));
         properties_init(&properties, &heap.mem, span_text(rows[i].text));
         while (properties_next(&properties) == ERR_OK) {
             text_char(&printed, '[');
@@ -162,7 +162,7 @@ START_TEST(test_pairs_that_java_reads)
             text_char(&printed, ']');
         }
         properties_drop(&properties);
-        ck_assert_str_eq(room, rows[i].pairs);
+        ck_assert_str_eq(buffer, rows[i].pairs);
     }
 }
 END_TEST

@@ -19,14 +19,14 @@ static bool pipe_begin(struct table *table, const char *line)
     struct desk *desk = table->context;
     struct pipe_options options = pipe_options_default();
     struct config_error error = {0};
-    char room[1024];
+    char buffer[1024];
     struct text text;
 
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     text_str(&text, "tickTime=2000\ndataDir=/data\nclientPort=2181\n");
     table_config(line, &text);
     mem_heap_init(&desk->config_heap, UINT64_MAX);
-    ck_assert_msg(config_parse(&desk->config, &desk->config_heap.mem, span_make(room, text.len),
+    ck_assert_msg(config_parse(&desk->config, &desk->config_heap.mem, span_make(buffer, text.len),
                                &error) == ERR_OK,
                   "%s", line);
     options.connections = connections_options_of(&desk->config);

@@ -17,16 +17,16 @@ static const struct recipe_ask lock = {.op = RECIPE_OP_LOCK,
 
 static enum err read_back(const struct recipe_ask *ask, struct recipe_ask *result)
 {
-    static uint8_t room[8192];
+    static uint8_t buffer[8192];
     struct bytes bytes;
     struct span span;
 
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&bytes, &heap.mem);
     recipe_ask_encode(&bytes, ask);
-    ck_assert_uint_le(bytes.len, sizeof room);
-    memcpy(room, bytes.at, bytes.len);
-    span = span_make(room, bytes.len);
+    ck_assert_uint_le(bytes.len, sizeof buffer);
+    memcpy(buffer, bytes.at, bytes.len);
+    span = span_make(buffer, bytes.len);
     bytes_drop(&bytes);
     ck_assert(recipe_ask_is(span));
     return recipe_ask_decode(span, result);

@@ -379,14 +379,14 @@ static struct pipe_options options_38(const char *lines, bool ensemble)
 {
     struct pipe_options options = pipe_options_default();
     struct config_error error = {0};
-    char room[1024];
+    char buffer[1024];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "tickTime=2000\ndataDir=/data\nclientPort=2181\nterrarium.compat=3.8\n");
     text_str(&text, lines);
     mem_heap_init(&config_heap, UINT64_MAX);
-    ck_assert_int_eq(config_parse(&config, &config_heap.mem, span_make(room, text.len), &error),
+    ck_assert_int_eq(config_parse(&config, &config_heap.mem, span_make(buffer, text.len), &error),
                      ERR_OK);
     options.connections = connections_options_of(&config);
     options.prep = prep_options_of(&config, ensemble);

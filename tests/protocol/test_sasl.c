@@ -103,17 +103,17 @@ static const char *const recorded[][3] = {
 START_TEST(test_the_hashes_are_those_of_the_rfc_and_of_java)
 {
     struct directives parts;
-    struct bytes room;
+    struct bytes buffer;
     char hash[SASL_HEX_LEN];
 
-    bytes_init(&room, &heap.mem);
-    ck_assert_ptr_null(directives_parse(span_text(recorded[_i][0]), &room, &parts));
+    bytes_init(&buffer, &heap.mem);
+    ck_assert_ptr_null(directives_parse(span_text(recorded[_i][0]), &buffer, &parts));
 
     sasl_digest_hash(&parts, span_text(recorded[_i][1]), SASL_INITIATOR, hash);
     ck_assert(span_equal(parts.response, span_make(hash, sizeof(hash))));
     sasl_digest_hash(&parts, span_text(recorded[_i][1]), SASL_ACCEPTOR, hash);
     ck_assert(recorded[_i][2] == NULL || memcmp(hash, recorded[_i][2], sizeof(hash)) == 0);
-    bytes_drop(&room);
+    bytes_drop(&buffer);
 }
 END_TEST
 
@@ -194,7 +194,7 @@ START_TEST(test_the_acceptor_checks_each_directive)
 {
     const char *given = responses[_i].response;
     struct directives parts;
-    struct bytes room;
+    struct bytes buffer;
     struct sasl_result result;
     char hash[SASL_HEX_LEN];
     char token[512];
@@ -205,10 +205,10 @@ START_TEST(test_the_acceptor_checks_each_directive)
     len = strstr(given, ",nonce=") != NULL
               ? snprintf(token, sizeof(token), "%s", given)
               : snprintf(token, sizeof(token), "%s,nonce=\"%.40s\"", given, acceptor->digest.nonce);
-    bytes_init(&room, &heap.mem);
-    (void)directives_parse(span_text(token), &room, &parts);
+    bytes_init(&buffer, &heap.mem);
+    (void)directives_parse(span_text(token), &buffer, &parts);
     sasl_digest_hash(&parts, span_text("secret"), SASL_INITIATOR, hash);
-    bytes_drop(&room);
+    bytes_drop(&buffer);
     snprintf(token + len, sizeof(token) - (size_t)len, ",response=%.32s", hash);
 
     result = sasl_step(acceptor, span_text(token), NULL);

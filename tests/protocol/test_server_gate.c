@@ -692,14 +692,14 @@ START_TEST(test_only_a_whole_host_part_is_replaced)
                                           {"zk/_HOST.x", "zk/_HOST.x"},
                                           {"_HOST", "_HOST"},
                                           {"", ""}};
-    char room[64];
+    char buffer[64];
     struct text text;
 
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
 
     sasl_peer_target(span_text(rows[_i][0]), span_text("A.test"), &text);
 
-    ck_assert_str_eq(room, rows[_i][1]);
+    ck_assert_str_eq(buffer, rows[_i][1]);
 }
 END_TEST
 

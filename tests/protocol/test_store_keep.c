@@ -219,22 +219,22 @@ START_TEST(test_the_longest_note_is_read_back_unless_it_is_corrupt)
     struct store_note note = {.standalone = true, .unknown = true, .fuzzy_zxid = INT64_MAX};
     struct store_note found;
     struct store_mark mark;
-    char room[NOTE_LINE_MAX];
+    char buffer[NOTE_LINE_MAX];
     struct text text;
 
     for (int64_t epoch = EPOCH_MAX - 100; epoch < EPOCH_MAX; epoch++) {
         lineage_add(&note.lineage, (struct lineage_epoch){epoch, UINT64_MAX, z(epoch, 1)});
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     note_print(&note, &text);
 
-    note_find(span_make(room, text.len), &found);
+    note_find(span_make(buffer, text.len), &found);
     ck_assert(found.standalone && found.unknown && found.fuzzy_zxid == INT64_MAX);
     ck_assert_uint_eq(found.lineage.count, LINEAGE_EPOCHS);
     ck_assert_int_eq(lineage_common(&note.lineage, &found.lineage), z(EPOCH_MAX - 1, 1));
-    ck_assert(!mark_find(span_make(room, text.len), &mark)); /* older releases skip it */
-    room[text.len / 2] ^= 1;
-    note_find(span_make(room, text.len), &found);
+    ck_assert(!mark_find(span_make(buffer, text.len), &mark)); /* older releases skip it */
+    buffer[text.len / 2] ^= 1;
+    note_find(span_make(buffer, text.len), &found);
     ck_assert_uint_eq(found.lineage.count, 0);
 }
 END_TEST

@@ -43,7 +43,7 @@ START_TEST(test_the_last_whole_line_counts)
     for (int round = 0; round < 200; round++) {
         struct store_mark marks[8];
         size_t ends[8] = {0};
-        char room[8 * MARK_LINE_MAX];
+        char buffer[8 * MARK_LINE_MAX];
         size_t total = 0;
         struct store_mark found;
         uint32_t count = 1 + (uint32_t)rand_below(&rand, 8);
@@ -51,7 +51,7 @@ START_TEST(test_the_last_whole_line_counts)
 
         for (uint32_t i = 0; i < count; i++) {
             marks[i] = mark_draw(&rand);
-            total += mark_put(room + total, &marks[i]);
+            total += mark_put(buffer + total, &marks[i]);
             ends[i] = total;
         }
         size_t len = rand_below(&rand, total + 1);
@@ -59,7 +59,7 @@ START_TEST(test_the_last_whole_line_counts)
         while (whole < count && ends[whole] <= len) {
             whole++;
         }
-        ck_assert(mark_find(span_make(room, len), &found) == (whole > 0));
+        ck_assert(mark_find(span_make(buffer, len), &found) == (whole > 0));
         ck_assert(whole == 0 || same(&found, &marks[whole - 1]));
 
         size_t at = rand_below(&rand, total);
@@ -72,8 +72,8 @@ START_TEST(test_the_last_whole_line_counts)
         while (last > 0 && (last - 1 == hit || (last - 2 == hit && at == ends[hit] - 1))) {
             last--;
         }
-        room[at] = (char)(room[at] ^ (1 << rand_below(&rand, 7)));
-        if (mark_find(span_make(room, total), &found)) {
+        buffer[at] = (char)(buffer[at] ^ (1 << rand_below(&rand, 7)));
+        if (mark_find(span_make(buffer, total), &found)) {
             /* A capital letter in the checksum is accepted. */
             ck_assert((last > 0 && same(&found, &marks[last - 1])) || same(&found, &marks[hit]));
         } else {

@@ -160,14 +160,14 @@ static void make_wrong(struct maker *maker, struct client *client)
 void help_history_make(struct history_ops *history, const struct help_history_shape *shape,
                        uint64_t seed)
 {
-    size_t room = shape->ops + 2;
+    size_t capacity = shape->ops + 2;
     struct maker maker = {.history = history, .shape = shape};
 
-    maker.store.list = calloc(room * (shape->clients + 1), sizeof(int64_t));
+    maker.store.list = calloc(capacity * (shape->clients + 1), sizeof(int64_t));
     ENSURE(maker.store.list != NULL && shape->clients <= HELP_HISTORY_CLIENTS_MAX);
     rand_init(&maker.rand, seed);
     for (uint32_t i = 0; i < shape->clients; i++) {
-        maker.clients[i].values = maker.store.list + room * (i + 1);
+        maker.clients[i].values = maker.store.list + capacity * (i + 1);
     }
     while (history->op_count < shape->ops || below(&maker, 8 * shape->clients) != 0) {
         uint32_t index = below(&maker, shape->clients);

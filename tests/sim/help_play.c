@@ -21,13 +21,13 @@ struct scenario *play_parse(const char *text)
 static void tell(void *context, const struct run_line *line)
 {
     struct play *play = context;
-    size_t room = sizeof(play->told) - play->told_len;
-    int len = snprintf(play->told + play->told_len, room, "%llu.%06llu %s %.*s\n",
+    size_t capacity = sizeof(play->told) - play->told_len;
+    int len = snprintf(play->told + play->told_len, capacity, "%llu.%06llu %s %.*s\n",
                        (unsigned long long)(line->at_us / 1000000),
                        (unsigned long long)(line->at_us % 1000000), line->name,
                        (int)line->words.len, (const char *)line->words.at);
 
-    if (len > 0 && (size_t)len < room) {
+    if (len > 0 && (size_t)len < capacity) {
         play->told_len += (size_t)len;
     }
 }

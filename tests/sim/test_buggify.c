@@ -186,16 +186,16 @@ START_TEST(test_wrong_sites_are_rejected)
 {
     static const char *const wrong[][2] = {
         {"a", "a"}, {"a", ""}, {"a", "two words"}, {"a", "5x"}, {"a", NULL}};
-    char room[300];
+    char buffer[300];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     ck_assert(guest_tables_check(&guest, &why));
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
         guest.buggify_sites = wrong[i];
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         ck_assert(!guest_tables_check(&guest, &why));
-        ck_assert_ptr_nonnull(strstr(room, "buggify site"));
+        ck_assert_ptr_nonnull(strstr(buffer, "buggify site"));
     }
 }
 END_TEST

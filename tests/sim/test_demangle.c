@@ -27,12 +27,12 @@ static const char *const cases[][2] = {
 
 START_TEST(test_symbol_becomes_its_name)
 {
-    char room[200];
+    char buffer[200];
     struct text name;
 
-    text_init(&name, room, sizeof(room));
+    text_init(&name, buffer, sizeof(buffer));
     demangle_put(&name, cases[_i][0]);
-    ck_assert_str_eq(room, cases[_i][1]);
+    ck_assert_str_eq(buffer, cases[_i][1]);
 }
 END_TEST
 
@@ -40,10 +40,10 @@ START_TEST(test_every_start_of_a_symbol_has_a_name)
 {
     for (size_t len = 1; len < strlen(cases[_i][0]); len++) {
         char *start = strndup(cases[_i][0], len);
-        char room[200];
+        char buffer[200];
         struct text name;
 
-        text_init(&name, room, sizeof(room));
+        text_init(&name, buffer, sizeof(buffer));
         demangle_put(&name, start);
         free(start);
         ck_assert(name.len > 0 && !name.cut);

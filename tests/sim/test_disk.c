@@ -112,10 +112,10 @@ static struct sim *clerk_world(uint64_t seed)
 static bool files_are(const struct sim *sim, const char *want)
 {
     struct file_view view;
-    char room[2048];
+    char buffer[2048];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     for (uint32_t i = 0; sim_file_at(sim, 0, i, &view); i++) {
         if (i > 0) {
             text_char(&text, ' ');
@@ -124,8 +124,8 @@ static bool files_are(const struct sim *sim, const char *want)
         text_char(&text, '=');
         text_quoted(&text, view.bytes);
     }
-    if (strcmp(room, want) != 0) {
-        ck_abort_msg("files are %s, not %s", room, want);
+    if (strcmp(buffer, want) != 0) {
+        ck_abort_msg("files are %s, not %s", buffer, want);
     }
     return true;
 }
@@ -557,23 +557,23 @@ static enum sim_verdict trace_tap(void *context, struct sim *sim, const struct s
 START_TEST(test_a_replace_is_a_barrier)
 {
     struct sim *sim = clerk_world(0);
-    char room[64];
+    char buffer[64];
     struct text trace_events;
 
-    text_init(&trace_events, room, sizeof(room));
+    text_init(&trace_events, buffer, sizeof(buffer));
     sim_add_tap(sim, 1u << SIM_AT_TRACE, trace_tap, &trace_events);
     ask(sim, "nA;rone;nB;rtwo;nC");
     sim_ask(sim, 0, 1, span_text("nD"));
     wait(sim, 999);
-    ck_assert(strcmp(room, "A") == 0);
+    ck_assert(strcmp(buffer, "A") == 0);
     ck_assert(guest_at(sim, 0)->asks == 1 && guest_at(sim, 0)->done == 0);
     wait(sim, 1);
-    ck_assert(strcmp(room, "AB") == 0);
+    ck_assert(strcmp(buffer, "AB") == 0);
     ck_assert(files_are(sim, "f=two")); /* the second one is in progress */
     ck_assert(guest_at(sim, 0)->done == 0);
     wait(sim, 1000);
 
-    ck_assert(strcmp(room, "ABCD") == 0);
+    ck_assert(strcmp(buffer, "ABCD") == 0);
     ck_assert(guest_at(sim, 0)->done == 2 && guest_at(sim, 0)->asks == 2);
     sim_close(sim);
 }
@@ -601,16 +601,16 @@ END_TEST
 START_TEST(test_what_stands_behind_a_failed_replace_is_dropped)
 {
     struct sim *sim = clerk_world(0);
-    char room[64];
+    char buffer[64];
     struct text trace_events;
 
-    text_init(&trace_events, room, sizeof(room));
+    text_init(&trace_events, buffer, sizeof(buffer));
     sim_add_tap(sim, 1u << SIM_AT_TRACE, trace_tap, &trace_events);
     set_disk(sim, (struct sim_disk){.eio = true});
     ask(sim, "nA;rone;nB");
     wait(sim, 5000);
 
-    ck_assert(strcmp(room, "A") == 0);
+    ck_assert(strcmp(buffer, "A") == 0);
     ck_assert(guest_at(sim, 0)->done == 1 && guest_at(sim, 0)->last_err == ERR_IO);
     ck_assert(files_are(sim, ""));
     sim_close(sim);
@@ -646,19 +646,19 @@ END_TEST
 START_TEST(test_a_pause_keeps_the_rest_of_a_replace_waiting)
 {
     struct sim *sim = clerk_world(0);
-    char room[64];
+    char buffer[64];
     struct text trace_events;
 
-    text_init(&trace_events, room, sizeof(room));
+    text_init(&trace_events, buffer, sizeof(buffer));
     sim_add_tap(sim, 1u << SIM_AT_TRACE, trace_tap, &trace_events);
     ask(sim, "rone;nB");
     sim_pause(sim, 0);
     wait(sim, 5000);
-    ck_assert(strcmp(room, "") == 0);
+    ck_assert(strcmp(buffer, "") == 0);
     sim_resume(sim, 0);
     wait(sim, 0);
 
-    ck_assert(strcmp(room, "B") == 0);
+    ck_assert(strcmp(buffer, "B") == 0);
     ck_assert(guest_at(sim, 0)->done == 1);
     sim_close(sim);
 }

@@ -225,16 +225,16 @@ END_TEST
 
 START_TEST(test_a_description_has_the_moment_and_the_times)
 {
-    char room[HISTORY_WORDS_BYTES];
+    char buffer[HISTORY_WORDS_BYTES];
     struct text text;
 
     script(HISTORY_KV, "a put 1 ok, b get ok 0, a put 2 ok");
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     check();
 
     history_describe(&history, &result, &text);
 
-    ck_assert_str_eq(room + strlen(result.why),
+    ck_assert_str_eq(buffer + strlen(result.why),
                      ". The history stopped being linearizable at 0.000003s. Operations: a put x 1 "
                      "(0.000000s to 0.000001s); b get x -> 0 (0.000002s to 0.000003s)");
 }
@@ -481,12 +481,12 @@ static void make_appends(uint64_t seed)
     struct history_problem problem;
     const char *open[3] = {0};
     char values[3][24] = {{0}};
-    char room[2048];
+    char buffer[2048];
     struct text file;
     struct rand rand;
 
     rand_init(&rand, seed);
-    text_init(&file, room, sizeof(room));
+    text_init(&file, buffer, sizeof(buffer));
     for (uint32_t i = 0; i < 12; i++) {
         uint32_t p = (uint32_t)rand_below(&rand, 3);
         bool invokes = open[p] == NULL;
@@ -503,8 +503,8 @@ static void make_appends(uint64_t seed)
         open[p] = invokes ? f : NULL;
     }
     history_ops_drop(&history);
-    ck_assert_int_eq(history_read(&history, &heap.mem, span_text(room), (struct span){0}, &problem),
-                     ERR_OK);
+    ck_assert_int_eq(
+        history_read(&history, &heap.mem, span_text(buffer), (struct span){0}, &problem), ERR_OK);
 }
 
 static struct span text_of(int64_t value)
@@ -529,7 +529,7 @@ static bool appends_fit(uint32_t done, struct span state)
     for (uint32_t i = 0; i < history.op_count && deadline != HISTORY_NONE && !fits; i++) {
         const struct history_op *op = &history.ops[i];
         bool get = op->function == HISTORY_GET;
-        char room[64];
+        char buffer[64];
         struct text next;
 
         if ((done >> i & 1) != 0 || op->invoked > deadline || op->outcome == HISTORY_FAILED ||
@@ -537,12 +537,12 @@ static bool appends_fit(uint32_t done, struct span state)
             (op->function == HISTORY_CAS && !span_equal(state, text_of(op->expected)))) {
             continue;
         }
-        text_init(&next, room, sizeof(room));
+        text_init(&next, buffer, sizeof(buffer));
         if (get || op->function == HISTORY_APPEND) {
             text_span(&next, state);
         }
         text_span(&next, text_of(op->value));
-        fits = appends_fit(done | 1u << i, span_text(room));
+        fits = appends_fit(done | 1u << i, span_text(buffer));
     }
     return fits || deadline == HISTORY_NONE;
 }
@@ -632,11 +632,11 @@ static const struct {
 
 START_TEST(test_edn_of_the_other_services_has_the_documented_shape)
 {
-    char room[1024];
+    char buffer[1024];
     struct text expected;
     struct bytes out;
 
-    text_init(&expected, room, sizeof(room));
+    text_init(&expected, buffer, sizeof(buffer));
     for (uint32_t i = 0; i < ARRAY_COUNT(exports[_i].lines); i++) {
         text_str(&expected, exports[_i].lines[i]);
     }
@@ -646,7 +646,7 @@ START_TEST(test_edn_of_the_other_services_has_the_documented_shape)
     history_write_edn(&history, &out);
 
     bytes_u8(&out, 0);
-    ck_assert_str_eq((const char *)out.at, room);
+    ck_assert_str_eq((const char *)out.at, buffer);
     bytes_drop(&out);
 }
 END_TEST

@@ -420,10 +420,10 @@ START_TEST(test_an_anomaly_violates_exactly_the_levels_that_forbid_it)
     struct history_problem problem;
     struct isolation_result result;
     struct isolation_level weakest;
-    char room[ISOLATION_LINE_BYTES];
+    char buffer[ISOLATION_LINE_BYTES];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     ck_assert(isolation_parse_level(span_text(examples[_i].weakest), &weakest, &text));
     ck_assert_int_eq(isolation_read(&history, span_text(examples[_i].text), &problem), ERR_OK);
 
@@ -435,7 +435,7 @@ START_TEST(test_an_anomaly_violates_exactly_the_levels_that_forbid_it)
     }
     isolation_check(&history, weakest, &heap.mem, &result);
     isolation_put_title(&text, &result.finding);
-    ck_assert_str_eq(room, examples[_i].title);
+    ck_assert_str_eq(buffer, examples[_i].title);
     ck_assert_uint_eq(result.finding.link_count, examples[_i].shown);
 }
 END_TEST
@@ -468,7 +468,7 @@ START_TEST(test_a_changed_file_is_checked_or_refused_with_its_line)
         struct history_problem problem;
         struct isolation_result result;
         char file[1000];
-        char room[2000];
+        char buffer[2000];
         struct text text;
         const uint32_t len = (uint32_t)snprintf(file, sizeof(file), "%s",
                                                 examples[round % ARRAY_COUNT(examples)].text);
@@ -485,10 +485,10 @@ START_TEST(test_a_changed_file_is_checked_or_refused_with_its_line)
             continue;
         }
         isolation_check(&history, level_at(below(LEVELS)), &heap.mem, &result);
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         if (result.verdict == HISTORY_VIOLATED) {
             explain(&result, &text);
-            ck_assert_ptr_null(strchr(room, '\n'));
+            ck_assert_ptr_null(strchr(buffer, '\n'));
         }
     }
 

@@ -56,14 +56,14 @@ START_TEST(test_lines_are_read_in_place)
 {
     struct span line = span_text(lines[_i].line);
     struct json_reader in;
-    char room[200];
+    char buffer[200];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     json_open_line(&in, line);
     tell(&in, &text);
 
-    ck_assert_str_eq(room, lines[_i].told);
+    ck_assert_str_eq(buffer, lines[_i].told);
     ck_assert_pstr_eq(in.wrong, lines[_i].wrong);
     if (in.wrong != NULL) {
         ck_assert_uint_eq(json_column(&in, line), lines[_i].column);

@@ -272,15 +272,15 @@ static void check_parts(const struct parts *parts, size_t len)
     for (uint32_t i = 0; i < parts_count(parts); i++) {
         const struct part *part = parts_at(parts, i);
         const struct part *outer = part->parent == SIM_NONE ? NULL : parts_at(parts, part->parent);
-        char room[64];
+        char buffer[64];
         struct text path;
 
-        text_init(&path, room, sizeof(room));
+        text_init(&path, buffer, sizeof(buffer));
         parts_put_path(parts, i, NULL, &path);
-        if (part->at + part->len > len || !parts_match(parts, i, span_text(room)) ||
+        if (part->at + part->len > len || !parts_match(parts, i, span_text(buffer)) ||
             (outer != NULL &&
              (part->at < outer->at || part->at + part->len > outer->at + outer->len))) {
-            ck_abort_msg("%s is at %zu, with %zu bytes of %zu", room, part->at, part->len, len);
+            ck_abort_msg("%s is at %zu, with %zu bytes of %zu", buffer, part->at, part->len, len);
         }
     }
 }
@@ -447,13 +447,13 @@ START_TEST(test_a_wrong_layout_is_rejected)
 
     other.byzantine = &declared;
     for (uint32_t i = 0; i < 3; i++) {
-        char room[200];
+        char buffer[200];
         struct text why;
 
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         declared.layouts = &wrong[i];
         ck_assert(!guest_tables_check(&other, &why));
-        ck_assert_msg(strstr(room, causes[i]) != NULL, "%s", room);
+        ck_assert_msg(strstr(buffer, causes[i]) != NULL, "%s", buffer);
     }
 }
 END_TEST

@@ -281,7 +281,7 @@ END_TEST
 START_TEST(data_is_lost_only_on_request)
 {
     static const char *const losses[] = {"wipe ", "restore ", "lie-fsync ", " * nth="};
-    char room[200];
+    char buffer[200];
     struct text why;
 
     for (size_t i = 0; i < sizeof(losses) / sizeof(losses[0]); i++) {
@@ -292,27 +292,27 @@ START_TEST(data_is_lost_only_on_request)
         ck_assert((count_worlds("all", losses[i]) > 0) == (i == 0));
     }
     guest.worlds = (const char *const[]){"cluster pulse", "also wipe", NULL};
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     ck_assert_uint_eq(count_worlds("all", "also"), 0);
     ck_assert(!random_template_warning(&guest, &why));
     guest.worlds = (const char *const[]){"cluster pulse", "also wipe crash", NULL};
-    ck_assert(random_template_warning(&guest, &why) && strstr(room, "found \"crash\"") != NULL);
+    ck_assert(random_template_warning(&guest, &why) && strstr(buffer, "found \"crash\"") != NULL);
 }
 END_TEST
 
 START_TEST(except_takes_a_verb_or_names_its_kind)
 {
-    char room[200];
+    char buffer[200];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     guest.worlds = (const char *const[]){"cluster pulse", "except delay slow", NULL};
     ck_assert(!random_template_warning(&guest, &why));
     ck_assert(random_is_excepted(&guest, &(struct traits){0}, "slow-link") &&
               random_is_excepted(&guest, &(struct traits){0}, "slow-disk"));
 
     guest.worlds = (const char *const[]){"cluster pulse", "except partition", NULL};
-    ck_assert(random_template_warning(&guest, &why) && strstr(room, "`cut`") != NULL);
+    ck_assert(random_template_warning(&guest, &why) && strstr(buffer, "`cut`") != NULL);
     ck_assert(!random_is_excepted(&guest, &(struct traits){0}, "cut"));
 }
 END_TEST

@@ -221,7 +221,7 @@ START_TEST(test_common_options_leave_those_of_a_guest_alone)
     struct guest guest = pulse_guest;
     const struct guest *const only = &guest;
     struct scenario *scenario = NULL;
-    char room[300];
+    char buffer[300];
     struct text why;
 
     for (uint32_t i = 0; i < 56; i++) {
@@ -233,8 +233,8 @@ START_TEST(test_common_options_leave_those_of_a_guest_alone)
     options[55].name = "features";
     guest.options = options;
     guest.option_count = 56;
-    text_init(&why, room, sizeof(room));
-    ck_assert_msg(guest_tables_check(&guest, &why), "%s", room);
+    text_init(&why, buffer, sizeof(buffer));
+    ck_assert_msg(guest_tables_check(&guest, &why), "%s", buffer);
     ck_assert(scenario_parse("test", span_text("cluster features=a+b\n"), &only, 1, &scenario) ==
               ERR_OK);
     ck_assert(span_is(scenario->cluster_args[55].text, "a+b"));

@@ -73,13 +73,13 @@ END_TEST
 
 static void check_refused(struct guest guest, struct service service, const char *reason)
 {
-    char room[300];
+    char buffer[300];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     guest.service = &service;
     ck_assert_ptr_null(service_guest(&guest, &why));
-    ck_assert_msg(strstr(room, reason) != NULL, "\"%s\" lacks \"%s\"", room, reason);
+    ck_assert_msg(strstr(buffer, reason) != NULL, "\"%s\" lacks \"%s\"", buffer, reason);
 }
 
 START_TEST(test_an_invalid_service_is_refused)
@@ -103,10 +103,10 @@ START_TEST(test_a_guest_is_completed_once)
     static const char *const worlds[] = {"cluster own", "50% workload clients=1", NULL};
     static const struct guest own = {.name = "own", .worlds = worlds, .service = &service};
     const struct guest *complete;
-    char room[100];
+    char buffer[100];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     complete = service_guest(&own, &why);
 
     ck_assert_ptr_eq(service_guest(&pulse_guest, &why), &pulse_guest);

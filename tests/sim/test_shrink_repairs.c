@@ -8,8 +8,8 @@
 
 static const struct guest *const guests[] = {&pulse_guest};
 
-/* Shrink `text` into `room`. */
-static void shrink_into(const char *text, char *room, size_t size)
+/* Shrink `text` into `buffer`. */
+static void shrink_into(const char *text, char *buffer, size_t size)
 {
     struct shrink_options options = {.guests = guests, .guest_count = 1};
     struct shrink_report report;
@@ -22,8 +22,8 @@ static void shrink_into(const char *text, char *room, size_t size)
     ck_assert_int_eq((int)shrink_scenario(scenario, &options, &out, &report), (int)ERR_OK);
     ck_assert(report.fails);
     ck_assert_uint_lt(out.len, size);
-    memcpy(room, out.at, out.len);
-    room[out.len] = '\0';
+    memcpy(buffer, out.at, out.len);
+    buffer[out.len] = '\0';
     bytes_drop(&out);
     scenario_drop(scenario);
 }

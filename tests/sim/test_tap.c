@@ -141,27 +141,27 @@ static void pair_ask(struct pair *pair, uint64_t tag, const char *text)
 }
 
 /* The letters that the server has received. */
-static const char *pair_got(const struct pair *pair, char room[64])
+static const char *pair_got(const struct pair *pair, char buffer[64])
 {
     const struct bytes *seen = &guest_at(pair->sim, 0)->seen;
     size_t len = 0;
 
     for (size_t i = 1; i < seen->len; i += 3) {
-        room[len++] = (char)seen->at[i];
+        buffer[len++] = (char)seen->at[i];
     }
-    room[len] = '\0';
-    return room;
+    buffer[len] = '\0';
+    return buffer;
 }
 
 START_TEST(test_records_are_seen_as_they_leave)
 {
     struct pair pair;
-    char room[64];
+    char buffer[64];
 
     pair_open(&pair, (struct trap){.at = SIM_AT_SEND});
     pair_ask(&pair, 1, "abc+d+ef");
     ck_assert(strcmp(pair.trap.words, "ABCDEF") == 0);
-    ck_assert(strcmp(pair_got(&pair, room), "abcdef") == 0);
+    ck_assert(strcmp(pair_got(&pair, buffer), "abcdef") == 0);
     sim_close(pair.sim);
 }
 END_TEST
@@ -182,7 +182,7 @@ START_TEST(test_a_crash_cuts_the_sends_exactly_there)
     for (uint32_t nth = 1; nth <= 6; nth++) {
         for (uint32_t after = 0; after < 2; after++) {
             struct pair pair;
-            char room[64];
+            char buffer[64];
             const char *want = "abcdef";
 
             pair_open(&pair,
@@ -191,8 +191,8 @@ START_TEST(test_a_crash_cuts_the_sends_exactly_there)
                                     .verdict = after == 1 ? SIM_CRASH_AFTER : SIM_CRASH_BEFORE});
             pair_ask(&pair, 1, "ab+c+def");
             ck_assert(!sim_is_up(pair.sim, 1));
-            ck_assert(strncmp(pair_got(&pair, room), want, nth - 1 + after) == 0);
-            ck_assert(strlen(room) == nth - 1 + after);
+            ck_assert(strncmp(pair_got(&pair, buffer), want, nth - 1 + after) == 0);
+            ck_assert(strlen(buffer) == nth - 1 + after);
             ck_assert(guest_at(pair.sim, 0)->closed == 1);
             sim_close(pair.sim);
         }
@@ -225,12 +225,12 @@ END_TEST
 START_TEST(test_a_record_can_be_dropped_as_it_leaves)
 {
     struct pair pair;
-    char room[64];
+    char buffer[64];
 
     pair_open(&pair,
               (struct trap){.at = SIM_AT_SEND, .letter = 'B', .nth = 1, .verdict = SIM_DROP});
     pair_ask(&pair, 1, "abc+b+d");
-    ck_assert(strcmp(pair_got(&pair, room), "acbd") == 0);
+    ck_assert(strcmp(pair_got(&pair, buffer), "acbd") == 0);
     sim_close(pair.sim);
 }
 END_TEST
@@ -284,13 +284,13 @@ END_TEST
 START_TEST(test_a_record_can_be_dropped_as_it_comes)
 {
     struct pair pair;
-    char room[64];
+    char buffer[64];
 
     pair_open(&pair,
               (struct trap){.at = SIM_AT_RECEIVE, .letter = 'B', .nth = 1, .verdict = SIM_DROP});
     pair_ask(&pair, 1, "b");
     pair_ask(&pair, 1, "abc+b+d");
-    ck_assert(strcmp(pair_got(&pair, room), "abcbd") == 0);
+    ck_assert(strcmp(pair_got(&pair, buffer), "abcbd") == 0);
     ck_assert(guest_at(pair.sim, 0)->bytes_in == 15);
     sim_close(pair.sim);
 }
@@ -304,12 +304,12 @@ START_TEST(test_a_record_in_two_sends_is_one_record)
 
     for (uint32_t i = 0; i < 4; i++) {
         struct pair pair;
-        char room[64];
+        char buffer[64];
 
         pair_open(&pair, (struct trap){
                              .at = SIM_AT_SEND, .letter = 'B', .nth = 1, .verdict = verdicts[i]});
         pair_ask(&pair, 1, "aBCd");
-        ck_assert(strcmp(pair_got(&pair, room), want[i]) == 0);
+        ck_assert(strcmp(pair_got(&pair, buffer), want[i]) == 0);
         ck_assert(guest_at(pair.sim, 0)->seen.len == strlen(want[i]) * 3);
         sim_close(pair.sim);
     }
@@ -441,19 +441,19 @@ static void epochs(struct guest_state *self, const struct input *in, struct fx *
 }
 
 /* The content of all files. */
-static const char *disk_text(const struct sim *sim, char room[64])
+static const char *disk_text(const struct sim *sim, char buffer[64])
 {
     struct file_view view;
     struct text text;
 
-    text_init(&text, room, 64);
+    text_init(&text, buffer, 64);
     for (uint32_t i = 0; sim_file_at(sim, 0, i, &view); i++) {
         text_span(&text, view.name);
         text_char(&text, '=');
         text_span(&text, view.bytes);
         text_char(&text, ' ');
     }
-    return room;
+    return buffer;
 }
 
 struct cut {
@@ -490,7 +490,7 @@ START_TEST(test_a_crash_cuts_writes_exactly_there)
     for (size_t i = 0; i < sizeof(cuts) / sizeof(cuts[0]); i++) {
         struct sim *sim = guest_world(0);
         struct trap trap = cuts[i].trap;
-        char room[64];
+        char buffer[64];
 
         (void)guest_add(sim, "p", epochs);
         sim_add_tap(sim, 1u << trap.at, trap_tap, &trap);
@@ -499,8 +499,8 @@ START_TEST(test_a_crash_cuts_writes_exactly_there)
         sim_ask(sim, 0, 1, span_text("go"));
         sim_run(sim, 100000);
         ck_assert(!sim_is_up(sim, 0));
-        if (strcmp(disk_text(sim, room), cuts[i].want) != 0) {
-            ck_abort_msg("cut %zu leaves %s, not %s", i, room, cuts[i].want);
+        if (strcmp(disk_text(sim, buffer), cuts[i].want) != 0) {
+            ck_abort_msg("cut %zu leaves %s, not %s", i, buffer, cuts[i].want);
         }
         sim_close(sim);
     }

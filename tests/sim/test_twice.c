@@ -134,15 +134,15 @@ START_TEST(test_the_report_reads_well)
 {
     struct play play = {.fn = reads_unwritten};
     struct twice_report report;
-    char room[8192];
+    char buffer[8192];
     struct text text;
 
     ck_assert(twice_run(play_two, &play, &report) == TWICE_DIFFERENT);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     twice_print(&report, &text);
-    ck_assert(strncmp(room, "event 23 of ", 12) == 0);
-    ck_assert(strstr(room, "\n1 0.010500 ") != NULL);
-    ck_assert(strstr(room, "\n2 0.010500 ") != NULL);
+    ck_assert(strncmp(buffer, "event 23 of ", 12) == 0);
+    ck_assert(strstr(buffer, "\n1 0.010500 ") != NULL);
+    ck_assert(strstr(buffer, "\n2 0.010500 ") != NULL);
 }
 END_TEST
 

@@ -277,19 +277,19 @@ START_TEST(test_damaged_lines_are_refused_or_run)
 
     for (uint64_t seed = 1; seed <= 2000; seed++) {
         struct scenario *scenario;
-        char room[800];
+        char buffer[800];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         for (uint32_t i = 0; i < count; i++) {
             uint64_t draw = rand_keyed(seed, 0, i, 0);
             const char *word = draw % 60 == 0 ? "" : words[draw % 60 == 1 ? draw / 60 % count : i];
 
             text_format(&text, word[0] == '\n' && word[1] == 0 ? "%s" : "%s ", word);
         }
-        if (scenario_parse("t", span_text(room), guests, 1, &scenario) == ERR_OK) {
-            play(room);
-            ck_assert_msg(!run_is_aborted(report.result), "%s", room);
+        if (scenario_parse("t", span_text(buffer), guests, 1, &scenario) == ERR_OK) {
+            play(buffer);
+            ck_assert_msg(!run_is_aborted(report.result), "%s", buffer);
             valid++;
         }
         scenario_drop(scenario);

@@ -285,11 +285,11 @@ END_TEST
 /* A process knows its incarnation, and every second step a secret. */
 static void look(struct guest_run *run, uint32_t process, struct guest_look *to)
 {
-    char room[24];
+    char buffer[24];
     struct text text;
     bool odd = sim_now(run->sim) / 50000 % 2 == 1;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_u64(&text, sim_incarnation(run->sim, process));
     guest_look_field(to, "life", span_text("number"), span_make(text.at, text.len));
     if (odd) {

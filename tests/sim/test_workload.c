@@ -87,13 +87,13 @@ START_TEST(test_no_expectation_about_an_empty_workload_passes)
                                              "unknown >= 0 until 900ms", "elections <= 9 from 5s"};
 
     for (uint32_t i = 0; i < ARRAY_COUNT(heads) * ARRAY_COUNT(conditions) * 2; i++) {
-        char room[300];
+        char buffer[300];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, WRITES "%s expect %s%s\n", heads[i / 2 % ARRAY_COUNT(heads)],
                     i % 2 == 0 ? "" : "not ", conditions[i / 2 / ARRAY_COUNT(heads)]);
-        check_rows(&(struct row){room, RUN_VIOLATED, NULL}, 1);
+        check_rows(&(struct row){buffer, RUN_VIOLATED, NULL}, 1);
     }
 }
 END_TEST
@@ -240,12 +240,12 @@ START_TEST(test_wrong_lines_are_refused)
 
     for (uint32_t i = 0; i < ARRAY_COUNT(texts); i++) {
         struct scenario *scenario;
-        char room[300];
+        char buffer[300];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, HEAD "%s\n", texts[i]);
-        ck_assert_msg(scenario_parse("x", span_text(room), guests, 1, &scenario) == ERR_FORMAT,
+        ck_assert_msg(scenario_parse("x", span_text(buffer), guests, 1, &scenario) == ERR_FORMAT,
                       "%s", texts[i]);
         scenario_drop(scenario);
     }

@@ -19,9 +19,9 @@ struct chatter {
     bool syncing;
 };
 
-static void chatter_address(struct text *text, char room[8], uint32_t index)
+static void chatter_address(struct text *text, char buffer[8], uint32_t index)
 {
-    text_init(text, room, 8);
+    text_init(text, buffer, 8);
     text_char(text, 'p');
     text_u64(text, index);
     text_str(text, ":1");
@@ -39,17 +39,17 @@ static void *chatter_make(struct mem *mem, struct span config)
 
 static void chatter_boot(struct chatter *self, const struct input *in, struct fx *fx)
 {
-    char room[8];
+    char buffer[8];
     struct text text;
 
     rand_init(&self->rand, in->boot.seed);
     for (uint32_t i = 0; i < in->boot.count; i++) {
         self->log_size = in->boot.files[i].dir == DIR_LOG ? in->boot.files[i].size : self->log_size;
     }
-    chatter_address(&text, room, self->index);
+    chatter_address(&text, buffer, self->index);
     fx_listen(fx, 1, span_make(text.at, text.len));
     for (uint32_t i = 0; i < MESH; i++) {
-        chatter_address(&text, room, i);
+        chatter_address(&text, buffer, i);
         fx_dial(fx, i, span_make(text.at, text.len));
     }
 }
@@ -100,10 +100,10 @@ static void chatter_step(void *context, const struct input *in, struct fx *fx)
             }
         }
         if (in->closed.conn < CONN_ACCEPTED && rand_below(&self->rand, 2) == 0) {
-            char room[8];
+            char buffer[8];
             struct text text;
 
-            chatter_address(&text, room, in->closed.conn);
+            chatter_address(&text, buffer, in->closed.conn);
             fx_dial(fx, in->closed.conn, span_make(text.at, text.len));
         }
     } else if (in->kind == IN_BYTES) {

@@ -511,7 +511,7 @@ static void random_path(struct help_random *random, char *out)
     }
 }
 
-static struct txn_data random_data(struct help_random *random, uint8_t *room)
+static struct txn_data random_data(struct help_random *random, uint8_t *buffer)
 {
     static const char *const texts[] = {"count=5,bytes=100", "count=-1,bytes=7=;byteHardLimit=9",
                                         "count=1,bytes=2=;byteHardLimit=1;countHardLimit=3",
@@ -524,18 +524,18 @@ static struct txn_data random_data(struct help_random *random, uint8_t *room)
     } else if (kind == 1) {
         data.span = span_text(texts[below(random, 4)]);
     } else if (kind > 2) {
-        data.span = span_make(room, below(random, kind == 3 ? MODEL_DATA / 2 : 20));
+        data.span = span_make(buffer, below(random, kind == 3 ? MODEL_DATA / 2 : 20));
         for (size_t i = 0; i < data.span.len; i++) {
-            room[i] = (uint8_t)rand_next(&random->rand);
+            buffer[i] = (uint8_t)rand_next(&random->rand);
         }
     }
     return data;
 }
 
-static struct acl_list random_list(struct help_random *random, struct bytes *room)
+static struct acl_list random_list(struct help_random *random, struct bytes *buffer)
 {
     struct acl_list list = {0};
-    size_t from = room->len;
+    size_t from = buffer->len;
     char id[16];
 
     if (below(random, 3) > 0) {
@@ -548,12 +548,12 @@ static struct acl_list random_list(struct help_random *random, struct bytes *roo
     for (uint32_t i = below(random, 3); i > 0; i--) {
         int len = snprintf(id, sizeof(id), "u%u:h", below(random, 4));
 
-        acl_write_item(room, (struct acl){.perms = (int32_t)below(random, 32),
-                                          .scheme = span_text("digest"),
-                                          .id = span_make(id, (size_t)len)});
+        acl_write_item(buffer, (struct acl){.perms = (int32_t)below(random, 32),
+                                            .scheme = span_text("digest"),
+                                            .id = span_make(id, (size_t)len)});
         list.count++;
     }
-    list.raw = bytes_tail(room, from);
+    list.raw = bytes_tail(buffer, from);
     return list;
 }
 
@@ -564,16 +564,16 @@ struct random_room {
     struct bytes list;
 };
 
-static void random_create(struct help_random *random, struct txn *txn, struct random_room *room)
+static void random_create(struct help_random *random, struct txn *txn, struct random_room *buffer)
 {
     static const int32_t types[] = {OP_CREATE, OP_CREATE, OP_CREATE2, OP_CREATE_CONTAINER,
                                     OP_CREATE_TTL};
     struct txn_create *create = &txn->create;
 
     txn->header.type = types[below(random, 5)];
-    create->path = span_text(room->path);
-    create->data = random_data(random, room->data);
-    create->acl = random_list(random, &room->list);
+    create->path = span_text(buffer->path);
+    create->data = random_data(random, buffer->data);
+    create->acl = random_list(random, &buffer->list);
     create->parent_cversion = below(random, 3) == 0 ? -1 : (int32_t)below(random, 200);
     if (txn->header.type == OP_CREATE_TTL) {
         create->ttl = 1 + below(random, 1000000);
@@ -585,29 +585,29 @@ static void random_create(struct help_random *random, struct txn *txn, struct ra
 }
 
 /* Any operation that is allowed in a multi. */
-static void random_simple(struct help_random *random, struct txn *txn, struct random_room *room)
+static void random_simple(struct help_random *random, struct txn *txn, struct random_room *buffer)
 {
     uint32_t kind = below(random, 20);
 
-    random_path(random, room->path);
+    random_path(random, buffer->path);
     if (kind < 9) {
-        random_create(random, txn, room);
+        random_create(random, txn, buffer);
     } else if (kind < 13) {
         txn->header.type = below(random, 4) == 0 ? OP_DELETE_CONTAINER : OP_DELETE;
-        txn->path = span_text(room->path);
+        txn->path = span_text(buffer->path);
     } else if (kind < 17) {
         txn->header.type = OP_SET_DATA;
-        txn->set.path = span_text(room->path);
-        txn->set.data = random_data(random, room->data);
+        txn->set.path = span_text(buffer->path);
+        txn->set.data = random_data(random, buffer->data);
         txn->set.version = (int32_t)below(random, 100);
     } else if (kind < 19) {
         txn->header.type = OP_SET_ACL;
-        txn->set_acl.path = span_text(room->path);
-        txn->set_acl.acl = random_list(random, &room->list);
+        txn->set_acl.path = span_text(buffer->path);
+        txn->set_acl.acl = random_list(random, &buffer->list);
         txn->set_acl.version = (int32_t)below(random, 100);
     } else {
         txn->header.type = OP_CHECK;
-        txn->check.path = span_text(room->path);
+        txn->check.path = span_text(buffer->path);
         txn->check.version = 1;
     }
 }
@@ -638,16 +638,16 @@ static void random_multi(struct help_random *random, struct txn *txn, struct byt
     txn->header.type = OP_MULTI;
     for (uint32_t i = below(random, 6); i > 0; i--) {
         struct txn sub = help_header(OP_ERROR, random->zxid, 0);
-        struct random_room room;
+        struct random_room buffer;
 
-        bytes_init(&room.list, raw->mem);
+        bytes_init(&buffer.list, raw->mem);
         if (fails && below(random, 3) == 0) {
             sub.error = ZK_NONODE;
         } else {
-            random_simple(random, &sub, &room);
+            random_simple(random, &sub, &buffer);
         }
         txn_multi_add(raw, &sub);
-        bytes_drop(&room.list);
+        bytes_drop(&buffer.list);
         txn->multi.count++;
     }
     txn->multi.raw = bytes_span(raw);
@@ -657,14 +657,14 @@ void help_random_txn(struct help_random *random, struct bytes *out)
 {
     int64_t session = 1 + below(random, MODEL_SESSIONS);
     struct txn txn = help_header(OP_ERROR, ++random->zxid, session);
-    struct random_room room;
+    struct random_room buffer;
     struct bytes raw;
     uint32_t kind = below(random, 20);
 
-    bytes_init(&room.list, out->mem);
+    bytes_init(&buffer.list, out->mem);
     bytes_init(&raw, out->mem);
     if (kind < 14) {
-        random_simple(random, &txn, &room);
+        random_simple(random, &txn, &buffer);
     } else if (kind < 16) {
         random_multi(random, &txn, &raw);
     } else if (kind < 19) {
@@ -680,6 +680,6 @@ void help_random_txn(struct help_random *random, struct bytes *out)
     bytes_clear(out);
     txn_encode(out, &txn);
     ck_assert(!out->failed);
-    bytes_drop(&room.list);
+    bytes_drop(&buffer.list);
     bytes_drop(&raw);
 }

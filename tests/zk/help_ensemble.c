@@ -46,17 +46,18 @@ static enum sim_verdict ensemble_tap(void *context, struct sim *sim, const struc
 }
 
 /* Print the server lines 1..servers, and that of `joiner` unless it is 0. */
-static void ensemble_print_members(char *text, size_t room, uint32_t servers, uint32_t joiner)
+static void ensemble_print_members(char *text, size_t capacity, uint32_t servers, uint32_t joiner)
 {
     size_t length = 0;
 
     text[0] = '\0';
     for (uint32_t i = 1; i <= servers; i++) {
-        length +=
-            (size_t)snprintf(text + length, room - length, "server.%u=s%u:2888:3888;2181\n", i, i);
+        length += (size_t)snprintf(text + length, capacity - length,
+                                   "server.%u=s%u:2888:3888;2181\n", i, i);
     }
     if (joiner > 0) {
-        snprintf(text + length, room - length, "server.%u=s%u:2888:3888;2181\n", joiner, joiner);
+        snprintf(text + length, capacity - length, "server.%u=s%u:2888:3888;2181\n", joiner,
+                 joiner);
     }
 }
 

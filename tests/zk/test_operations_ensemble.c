@@ -148,18 +148,18 @@ static void desk_ask(struct desk *desk, enum raw_ask what, uint32_t conn, struct
 static bool desk_start(struct table *table, const char *line)
 {
     struct desk *desk = table->context;
-    char room[1024];
+    char buffer[1024];
     struct text text;
 
     if (table_has_word(line, "readonly")) {
         return false;
     }
-    text_init(&text, room, sizeof room);
+    text_init(&text, buffer, sizeof buffer);
     table_config(line, &text);
     /* Else a client that reconnects would use a zxid. */
     text_str(&text, "\nterrarium.keepClients=false\n");
     memset(&desk->world, 0, sizeof(desk->world));
-    ensemble_open(&desk->world, 3, 0, room);
+    ensemble_open(&desk->world, 3, 0, buffer);
     sim_crash(desk->world.sim, desk->world.client, SIM_KILL);
     desk->raw = sim_add(desk->world.sim, "raw", &raw_ops, wire_empty());
     sim_start(desk->world.sim, desk->raw);

@@ -129,9 +129,9 @@ static void storm_fault(uint64_t seed, uint64_t step)
 
 /* ---- changes ---- */
 
-static void storm_line(char *text, size_t room, uint32_t server, bool observer)
+static void storm_line(char *text, size_t capacity, uint32_t server, bool observer)
 {
-    snprintf(text, room, "server.%u=s%u:2888:3888:%s;2181", server + 1, server + 1,
+    snprintf(text, capacity, "server.%u=s%u:2888:3888:%s;2181", server + 1, server + 1,
              observer ? "observer" : "participant");
 }
 

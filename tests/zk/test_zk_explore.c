@@ -84,14 +84,14 @@ static uint32_t count_differences(struct explore *explore, bool merged)
                                : other->group == fault->group;
 
             if (same && states[k] != states[i] && !merged) {
-                char room[600];
+                char buffer[600];
                 struct text text;
 
-                text_init(&text, room, sizeof(room));
+                text_init(&text, buffer, sizeof(buffer));
                 explore_describe(explore, other, &text);
                 text_str(&text, " differs from ");
                 explore_describe(explore, fault, &text);
-                fprintf(stderr, "%s\n", room);
+                fprintf(stderr, "%s\n", buffer);
             }
             if (same) {
                 differences += states[k] != states[i] ? 1 : 0;

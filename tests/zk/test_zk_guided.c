@@ -155,12 +155,12 @@ END_TEST
 
 static const char *parse(struct span input, struct genome_file *file)
 {
-    static char room[300];
+    static char buffer[300];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     ck_assert(genome_parse(input, file, &why) == (why.len == 0));
-    return room;
+    return buffer;
 }
 
 START_TEST(an_untidy_file_means_the_same)

@@ -27,16 +27,16 @@ static bool has_kind(const struct session *session, enum bench_kind kind)
 }
 
 __attribute__((format(printf, 3, 4))) static struct span
-path_in_run(const struct session *session, char room[PATH_ROOM], const char *format, ...)
+path_in_run(const struct session *session, char buffer[PATH_ROOM], const char *format, ...)
 {
     size_t len = strlen(load_of(session)->run);
     va_list values;
 
-    memcpy(room, load_of(session)->run, len);
+    memcpy(buffer, load_of(session)->run, len);
     va_start(values, format);
-    vsnprintf(room + len, PATH_ROOM - len, format, values);
+    vsnprintf(buffer + len, PATH_ROOM - len, format, values);
     va_end(values);
-    return span_text(room);
+    return span_text(buffer);
 }
 
 static size_t frame_begin(struct session *session, int32_t type, enum step step, uint64_t due_ns)
@@ -95,26 +95,26 @@ static uint32_t lock_of(const struct session *session)
 
 static void lock_queue(struct session *session, uint64_t due_ns)
 {
-    char room[PATH_ROOM];
+    char buffer[PATH_ROOM];
 
     session->lock.active = true;
     session->lock.waits = false;
     session->lock.due_ns = due_ns;
     ask(session,
         creating(session,
-                 path_in_run(session, room, "/lock-%u/%u-", lock_of(session), session->number),
+                 path_in_run(session, buffer, "/lock-%u/%u-", lock_of(session), session->number),
                  MODE_EPHEMERAL_SEQUENTIAL, wire_empty()),
         STEP_QUEUED, due_ns);
 }
 
 static void lock_list(struct session *session)
 {
-    char room[PATH_ROOM];
+    char buffer[PATH_ROOM];
 
     session->lock.waits = false;
     ask(session,
         (struct wire_request){.type = OP_GET_CHILDREN,
-                              .path = path_in_run(session, room, "/lock-%u", lock_of(session))},
+                              .path = path_in_run(session, buffer, "/lock-%u", lock_of(session))},
         STEP_LISTED, session->lock.due_ns);
 }
 
@@ -133,7 +133,7 @@ static uint64_t sequence_of(struct span name)
 /* Release the lock if it is the holder, and otherwise watch the znode before its own. */
 static void lock_listed(struct session *session, struct wire_vector names)
 {
-    char room[PATH_ROOM];
+    char buffer[PATH_ROOM];
     char own[16];
     size_t own_len = (size_t)snprintf(own, sizeof own, "%u-", session->number);
     struct span before = {0};
@@ -145,7 +145,7 @@ static void lock_listed(struct session *session, struct wire_vector names)
         }
         if (memcmp(name.at, own, own_len) == 0) { /* it was created on a lost connection */
             ask(session,
-                deleting(path_in_run(session, room, "/lock-%u/%.*s", lock_of(session),
+                deleting(path_in_run(session, buffer, "/lock-%u/%.*s", lock_of(session),
                                      (int)name.len, (const char *)name.at)),
                 STEP_IGNORED, 0);
         } else if (before.len == 0 || sequence_of(name) > sequence_of(before)) {
@@ -154,15 +154,16 @@ static void lock_listed(struct session *session, struct wire_vector names)
     }
     if (before.len == 0) {
         ask(session,
-            deleting(path_in_run(session, room, "/lock-%u/%s%010llu", lock_of(session), own,
+            deleting(path_in_run(session, buffer, "/lock-%u/%s%010llu", lock_of(session), own,
                                  (unsigned long long)session->lock.sequence)),
             STEP_RELEASED, session->lock.due_ns);
         return;
     }
     ask(session,
         (struct wire_request){.type = OP_GET_DATA,
-                              .path = path_in_run(session, room, "/lock-%u/%.*s", lock_of(session),
-                                                  (int)before.len, (const char *)before.at),
+                              .path =
+                                  path_in_run(session, buffer, "/lock-%u/%.*s", lock_of(session),
+                                              (int)before.len, (const char *)before.at),
                               .watch = true},
         STEP_WATCHED, session->lock.due_ns);
 }
@@ -208,8 +209,8 @@ enum bench_kind ops_draw(struct session *session)
 static void begin_multi(struct session *session, uint64_t due_ns)
 {
     struct bytes *out = &session->worker->out;
-    char room[PATH_ROOM];
-    struct span other = path_in_run(session, room, "/%u-multi", session->number);
+    char buffer[PATH_ROOM];
+    struct span other = path_in_run(session, buffer, "/%u-multi", session->number);
     const struct wire_request parts[] = {creating(session, other, MODE_EPHEMERAL, wire_empty()),
                                          writing(session, span_text(session->path)),
                                          deleting(other)};
@@ -223,7 +224,7 @@ static void begin_multi(struct session *session, uint64_t due_ns)
 }
 
 static struct wire_request request_of(struct session *session, enum bench_kind kind,
-                                      char room[PATH_ROOM])
+                                      char buffer[PATH_ROOM])
 {
     struct span path;
 
@@ -235,15 +236,15 @@ static struct wire_request request_of(struct session *session, enum bench_kind k
     }
     if (kind == BENCH_LIST) {
         return (struct wire_request){.type = OP_GET_CHILDREN,
-                                     .path = path_in_run(session, room, "/list")};
+                                     .path = path_in_run(session, buffer, "/list")};
     }
     if (kind == BENCH_WATCH) {
-        return writing(session, path_in_run(session, room, "/watch"));
+        return writing(session, path_in_run(session, buffer, "/watch"));
     }
     if (kind == BENCH_IDLE) {
         return (struct wire_request){.type = OP_PING};
     }
-    path = path_in_run(session, room, "/%u-%llu", session->number,
+    path = path_in_run(session, buffer, "/%u-%llu", session->number,
                        (unsigned long long)session->created / 2);
     return session->created++ % 2 == 0
                ? creating(session, path, MODE_EPHEMERAL, load_of(session)->data)
@@ -253,7 +254,7 @@ static struct wire_request request_of(struct session *session, enum bench_kind k
 bool ops_begin(struct session *session, uint64_t due_ns)
 {
     enum bench_kind kind = session->next == BENCH_KINDS ? ops_draw(session) : session->next;
-    char room[PATH_ROOM];
+    char buffer[PATH_ROOM];
 
     session->next = kind == BENCH_LOCK && session->lock.active ? kind : BENCH_KINDS;
     if (session->next != BENCH_KINDS) {
@@ -265,7 +266,7 @@ bool ops_begin(struct session *session, uint64_t due_ns)
     } else if (kind == BENCH_MULTI) {
         begin_multi(session, due_ns);
     } else {
-        ask(session, request_of(session, kind, room), STEP_LAST, due_ns);
+        ask(session, request_of(session, kind, buffer), STEP_LAST, due_ns);
     }
     return true;
 }
@@ -336,12 +337,12 @@ void ops_ping(struct session *session)
 
 static void watch_all(struct session *session)
 {
-    char room[PATH_ROOM];
+    char buffer[PATH_ROOM];
 
     if (has_kind(session, BENCH_WATCH)) {
         ask(session,
             (struct wire_request){.type = OP_ADD_WATCH,
-                                  .path = path_in_run(session, room, "/watch")},
+                                  .path = path_in_run(session, buffer, "/watch")},
             STEP_SETUP, 0);
     }
 }
@@ -380,22 +381,22 @@ void ops_make_folders(struct session *session)
     const struct load *load = load_of(session);
     struct wire_request folder =
         creating(session, span_text(load->folder), MODE_PERSISTENT, wire_empty());
-    char room[PATH_ROOM];
+    char buffer[PATH_ROOM];
 
     folder.acl = acl_open(); /* other users may run benchmarks at the same time */
     ask(session, folder, STEP_FOLDER, 0);
     make(session, span_text(load->run), MODE_PERSISTENT, wire_empty());
     if (has_kind(session, BENCH_WATCH)) {
-        make(session, path_in_run(session, room, "/watch"), MODE_EPHEMERAL, load->data);
+        make(session, path_in_run(session, buffer, "/watch"), MODE_EPHEMERAL, load->data);
     }
     if (has_kind(session, BENCH_LIST)) {
-        make(session, path_in_run(session, room, "/list"), MODE_PERSISTENT, wire_empty());
+        make(session, path_in_run(session, buffer, "/list"), MODE_PERSISTENT, wire_empty());
     }
     for (uint32_t i = 0; has_kind(session, BENCH_LIST) && i < load->plan->children; i++) {
-        make(session, path_in_run(session, room, "/list/%010u", i), MODE_EPHEMERAL, wire_empty());
+        make(session, path_in_run(session, buffer, "/list/%010u", i), MODE_EPHEMERAL, wire_empty());
     }
     for (uint32_t i = 0; i < lock_count(session); i++) {
-        make(session, path_in_run(session, room, "/lock-%u", i), MODE_PERSISTENT, wire_empty());
+        make(session, path_in_run(session, buffer, "/lock-%u", i), MODE_PERSISTENT, wire_empty());
     }
 }
 
@@ -411,12 +412,12 @@ void ops_make_own(struct session *session)
 void ops_remove_folders(struct session *session)
 {
     const struct load *load = load_of(session);
-    char room[PATH_ROOM];
+    char buffer[PATH_ROOM];
 
     for (uint32_t i = 0; i < lock_count(session); i++) {
-        ask(session, deleting(path_in_run(session, room, "/lock-%u", i)), STEP_IGNORED, 0);
+        ask(session, deleting(path_in_run(session, buffer, "/lock-%u", i)), STEP_IGNORED, 0);
     }
-    ask(session, deleting(path_in_run(session, room, "/list")), STEP_IGNORED, 0);
+    ask(session, deleting(path_in_run(session, buffer, "/list")), STEP_IGNORED, 0);
     ask(session, deleting(span_text(load->run)), STEP_SETUP, 0);
     if (load->made_folder) {
         ask(session, deleting(span_text(load->folder)), STEP_IGNORED, 0);

@@ -108,16 +108,16 @@ static bool servers_write(const struct bench_servers *servers, uint32_t index)
     }
     fputs(servers->program.settings->lines, file);
     if (servers->program.jaas != NULL) {
-        char room[2 * PATH_MAX];
+        char buffer[2 * PATH_MAX];
         struct text line;
 
-        text_init(&line, room, sizeof room);
+        text_init(&line, buffer, sizeof buffer);
         properties_print(&line, span_text("java.security.auth.login.config"),
                          span_text(servers->program.jaas));
         fprintf(file,
                 "%s\nsessionRequireClientSASLAuth=true\n"
                 "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n",
-                room);
+                buffer);
     }
     return fclose(file) == 0;
 }
@@ -226,24 +226,24 @@ static bool servers_wait(const struct bench_server *server)
 }
 
 /* The last error in the log, which explains why a server does not serve. */
-static void servers_explain(const struct bench_servers *servers, char *why, size_t room)
+static void servers_explain(const struct bench_servers *servers, char *why, size_t capacity)
 {
     char path[300];
     char line[1024];
     FILE *file;
 
     if (bench_interrupt() != 0) {
-        snprintf(why, room, "interrupted before the measurement began");
+        snprintf(why, capacity, "interrupted before the measurement began");
         return;
     }
-    snprintf(why, room, "a temporary server did not start serving requests");
+    snprintf(why, capacity, "a temporary server did not start serving requests");
     snprintf(path, sizeof path, "%s/log", servers->directory);
     file = fopen(path, "r");
     while (file != NULL && fgets(line, sizeof line, file) != NULL) {
         if (strstr(line, " ERROR ") != NULL || strncmp(line, "terrarium: ", 11) == 0 ||
             strncmp(line, "Error: ", 7) == 0) {
             line[strcspn(line, "\n")] = '\0';
-            snprintf(why, room, "a temporary server failed: %s", line);
+            snprintf(why, capacity, "a temporary server failed: %s", line);
         }
     }
     if (file != NULL) {
@@ -251,11 +251,11 @@ static void servers_explain(const struct bench_servers *servers, char *why, size
     }
 }
 
-static bool servers_wait_all(const struct bench_servers *servers, char *why, size_t room)
+static bool servers_wait_all(const struct bench_servers *servers, char *why, size_t capacity)
 {
     for (uint32_t i = 0; i < servers->count; i++) {
         if (!servers_wait(&servers->servers[i])) {
-            servers_explain(servers, why, room);
+            servers_explain(servers, why, capacity);
             return false;
         }
     }
@@ -263,7 +263,7 @@ static bool servers_wait_all(const struct bench_servers *servers, char *why, siz
 }
 
 bool bench_servers_start(struct bench_servers *servers, uint32_t count,
-                         const struct bench_program *program, char *why, size_t room)
+                         const struct bench_program *program, char *why, size_t capacity)
 {
     const char *place = getenv("TMPDIR");
     bool fine = true;
@@ -275,14 +275,14 @@ bool bench_servers_start(struct bench_servers *servers, uint32_t count,
     }
     if (program->apache &&
         access(program->path == NULL ? APACHE_DEBIAN_JAR : program->path, R_OK) != 0) {
-        snprintf(why, room,
+        snprintf(why, capacity,
                  "%s: %s; install libzookeeper-java, or name an unpacked release with apache:DIR",
                  program->path == NULL ? APACHE_DEBIAN_JAR : program->path, strerror(errno));
         return false;
     }
     snprintf(servers->directory, sizeof servers->directory, "%s/terrarium-bench.XXXXXX", place);
     if (mkdtemp(servers->directory) == NULL) {
-        snprintf(why, room, "%s: %s; set TMPDIR to another directory", place, strerror(errno));
+        snprintf(why, capacity, "%s: %s; set TMPDIR to another directory", place, strerror(errno));
         servers->directory[0] = '\0';
         return false;
     }
@@ -299,10 +299,10 @@ bool bench_servers_start(struct bench_servers *servers, uint32_t count,
         fine = servers_write(servers, i) && servers_run(servers, i);
     }
     if (!fine) {
-        snprintf(why, room, "%s: %s", servers->directory, strerror(errno));
+        snprintf(why, capacity, "%s: %s", servers->directory, strerror(errno));
         return false;
     }
-    return servers_wait_all(servers, why, room);
+    return servers_wait_all(servers, why, capacity);
 }
 
 /* ---- between and during measurements ---- */
@@ -456,7 +456,7 @@ void bench_servers_revive(struct bench_servers *servers)
     }
 }
 
-bool bench_servers_restore(struct bench_servers *servers, char *why, size_t room)
+bool bench_servers_restore(struct bench_servers *servers, char *why, size_t capacity)
 {
     struct bench_server *frozen = servers_find_frozen(servers);
 
@@ -464,7 +464,7 @@ bool bench_servers_restore(struct bench_servers *servers, char *why, size_t room
         servers_kill(servers, frozen);
     }
     bench_servers_revive(servers);
-    if (!servers_wait_all(servers, why, room)) {
+    if (!servers_wait_all(servers, why, capacity)) {
         return false;
     }
     for (uint32_t i = 0; i < servers->count; i++) {

@@ -55,10 +55,10 @@ int bench_interrupt(void);
  * bench_servers_stop must still be called. The data is in TMPDIR, or else in /var/tmp, which is
  * rarely an in-memory file system. */
 bool bench_servers_start(struct bench_servers *servers, uint32_t count,
-                         const struct bench_program *program, char *why, size_t room);
+                         const struct bench_program *program, char *why, size_t capacity);
 /* Start the killed ones again, wait until all serve, and delete the files that they no longer
  * need: a minute of load can leave 20 GB. On failure, sets `why`. */
-bool bench_servers_restore(struct bench_servers *servers, char *why, size_t room);
+bool bench_servers_restore(struct bench_servers *servers, char *why, size_t capacity);
 /* Send SIGKILL to the leader; false if there is none. */
 bool bench_servers_kill_leader(struct bench_servers *servers);
 /* Send SIGSTOP to the leader; false if there is none, or if a server does not serve. */

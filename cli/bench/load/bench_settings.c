@@ -34,7 +34,7 @@ const char *bench_settings_add(struct bench_settings *settings, const char *sett
     struct span key = text_trim(span_make(setting, equals));
     size_t lines_len = strlen(settings->lines);
     size_t words_len = strlen(settings->words);
-    char room[BENCH_SETTINGS_BYTES];
+    char buffer[BENCH_SETTINGS_BYTES];
     struct span value;
     struct text line;
 
@@ -50,13 +50,13 @@ const char *bench_settings_add(struct bench_settings *settings, const char *sett
             return "a setting cannot contain control characters; repeat --set for each key";
         }
     }
-    text_init(&line, room, sizeof room);
+    text_init(&line, buffer, sizeof buffer);
     properties_print(&line, key, value);
     text_char(&line, '\n');
     if (lines_len + line.len + 1 >= BENCH_SETTINGS_BYTES) {
         return "the settings are longer than 2,000 bytes";
     }
-    memcpy(settings->lines + lines_len, room, line.len + 1);
+    memcpy(settings->lines + lines_len, buffer, line.len + 1);
     snprintf(settings->words + words_len, BENCH_SETTINGS_BYTES - words_len, "%s%.*s=%.*s",
              words_len == 0 ? "" : " ", (int)key.len, (const char *)key.at, (int)value.len,
              (const char *)value.at);

@@ -16,13 +16,13 @@ static bool named_action_fits(const struct scenario *scenario, const struct prog
 {
     const struct scn_arg *args = line->action->args;
     const struct program_command *command = actions_find(programs, PART_ACTION, args[0].text);
-    char room[600];
+    char buffer[600];
     struct text why;
 
     if (command != NULL && (args[1].given || !actions_need_target(command))) {
         return true;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (command != NULL) {
         text_format(&why, "the command has {target}, so name a server, as in `do %s leader`",
                     command->name);
@@ -34,7 +34,7 @@ static bool named_action_fits(const struct scenario *scenario, const struct prog
                         actions_nth(programs, i)->name);
         }
     }
-    fprintf(cli_message(), "%s:%u: %s" MANUAL, scenario->file, line->number, room);
+    fprintf(cli_message(), "%s:%u: %s" MANUAL, scenario->file, line->number, buffer);
     return false;
 }
 

@@ -36,7 +36,7 @@ struct command_room {
     struct command_room *before; /* for leak checkers */
 };
 
-__attribute__((format(printf, 2, 3))) static bool refuse(const struct command_room *room,
+__attribute__((format(printf, 2, 3))) static bool refuse(const struct command_room *buffer,
                                                          const char *format, ...)
 {
     char why[2 * PATH_MAX];
@@ -45,7 +45,7 @@ __attribute__((format(printf, 2, 3))) static bool refuse(const struct command_ro
     va_start(values, format);
     vsnprintf(why, sizeof(why), format, values);
     va_end(values);
-    cli_error(room->place, why);
+    cli_error(buffer->place, why);
     return false;
 }
 
@@ -69,26 +69,26 @@ static const char *variable(const char *const *environment, const char *name, si
 
 /* Few variables are inherited, since each of them could change a replay. Returns the first word of
  * the command itself. */
-static char **take_environment(struct command_room *room)
+static char **take_environment(struct command_room *buffer)
 {
     static const char *const inherited[] = {"PATH", "HOME", "JAVA_HOME"};
     static const char *const fixed[] = {"LANG=C.UTF-8", "TZ=UTC", "TERM=dumb", "NO_COLOR=1"};
-    char **word = room->words;
+    char **word = buffer->words;
     uint32_t count = 0;
 
     while (*word != NULL && name_length(*word, NAME_LETTERS) > 0) {
-        room->environment[count++] = *word++;
+        buffer->environment[count++] = *word++;
     }
     for (uint32_t i = 0; i < ARRAY_COUNT(inherited) + ARRAY_COUNT(fixed); i++) {
         const char *entry = i < ARRAY_COUNT(fixed) ? fixed[i] : NULL;
         uint32_t k = i - (uint32_t)ARRAY_COUNT(fixed);
 
         if (entry == NULL && getenv(inherited[k]) != NULL) {
-            snprintf(room->inherited[k], PATH_MAX, "%s=%s", inherited[k], getenv(inherited[k]));
-            entry = room->inherited[k];
+            snprintf(buffer->inherited[k], PATH_MAX, "%s=%s", inherited[k], getenv(inherited[k]));
+            entry = buffer->inherited[k];
         }
-        if (entry != NULL && variable(room->environment, entry, strcspn(entry, "=")) == NULL) {
-            room->environment[count++] = entry;
+        if (entry != NULL && variable(buffer->environment, entry, strcspn(entry, "=")) == NULL) {
+            buffer->environment[count++] = entry;
         }
     }
     return word;
@@ -106,45 +106,45 @@ static int executable_error(const char *path)
 }
 
 /* 0, or why it was not found. */
-static int look_up(struct command_room *room, const char *word)
+static int look_up(struct command_room *buffer, const char *word)
 {
-    const char *folders = variable(room->environment, "PATH=", 4);
+    const char *folders = variable(buffer->environment, "PATH=", 4);
     int error = ENOENT;
 
     if (strchr(word, '/') != NULL) {
-        snprintf(room->path, sizeof(room->path), "%s", word);
+        snprintf(buffer->path, sizeof(buffer->path), "%s", word);
         error = executable_error(word);
         folders = "";
     }
     for (folders = folders == NULL ? "/usr/bin:/bin" : folders; *folders != 0 && error != 0;) {
         size_t len = strcspn(folders, ":");
 
-        snprintf(room->path, sizeof(room->path), "%.*s/%s", (int)len, folders, word);
-        error = executable_error(room->path) == 0 ? 0 : ENOENT;
+        snprintf(buffer->path, sizeof(buffer->path), "%.*s/%s", (int)len, folders, word);
+        error = executable_error(buffer->path) == 0 ? 0 : ENOENT;
         folders += folders[len] == 0 ? len : len + 1;
     }
     return error;
 }
 
-static bool find_executable(struct command_room *room, const char *word)
+static bool find_executable(struct command_room *buffer, const char *word)
 {
-    const int error = look_up(room, word);
+    const int error = look_up(buffer, word);
 
-    return error == 0 || refuse(room, "%s: %s", word, pipe_exec_remedy(word, error));
+    return error == 0 || refuse(buffer, "%s: %s", word, pipe_exec_remedy(word, error));
 }
 
 /* ---- servers ---- */
 
-static bool use_binary(struct command_room *room, const char *path)
+static bool use_binary(struct command_room *buffer, const char *path)
 {
-    room->server_words[0] = "terrarium";
-    room->server_words[1] = "server";
-    room->server_words[2] = "{config}";
+    buffer->server_words[0] = "terrarium";
+    buffer->server_words[1] = "server";
+    buffer->server_words[2] = "{config}";
     if (path != NULL) {
-        return find_executable(room, path);
+        return find_executable(buffer, path);
     }
-    return cli_find_server(room->path) ||
-           refuse(room, "this program cannot find its own file; use binary:PATH");
+    return cli_find_server(buffer->path) ||
+           refuse(buffer, "this program cannot find its own file; use binary:PATH");
 }
 
 /* In the folder or its lib/. `version` is a pattern. */
@@ -165,7 +165,7 @@ static bool has_jar(const char *folder, const char *version)
 }
 
 /* The flags only save time. */
-static bool use_apache(struct command_room *room, const char *folder)
+static bool use_apache(struct command_room *buffer, const char *folder)
 {
     const char *const words[] = {"java",
                                  "-XX:+UseSerialGC",
@@ -176,46 +176,46 @@ static bool use_apache(struct command_room *room, const char *folder)
                                  "-Djavax.net.ssl.trustStore=NONE",
                                  "-Dzookeeper.jmx.log4j.disable=true",
                                  "-cp",
-                                 room->apache.class_path,
+                                 buffer->apache.class_path,
                                  APACHE_MAIN,
                                  "{config}"};
 
     if (folder == NULL && access(APACHE_DEBIAN_JAR, R_OK) != 0) {
-        return refuse(room,
+        return refuse(buffer,
                       "there is no " APACHE_DEBIAN_JAR "; install the package libzookeeper-java, "
                       "or name an unpacked release with apache:DIR");
     }
     if (folder != NULL && !has_jar(folder, "*")) {
-        return refuse(room, "%s: neither this folder nor its lib/ has a zookeeper*.jar", folder);
+        return refuse(buffer, "%s: neither this folder nor its lib/ has a zookeeper*.jar", folder);
     }
-    apache_java_init(&room->apache, folder, variable(room->environment, "JAVA_HOME=", 9));
-    memcpy(room->server_words, words, sizeof(words));
-    return find_executable(room, room->apache.java);
+    apache_java_init(&buffer->apache, folder, variable(buffer->environment, "JAVA_HOME=", 9));
+    memcpy(buffer->server_words, words, sizeof(words));
+    return find_executable(buffer, buffer->apache.java);
 }
 
-static bool parse_server(struct command_room *room, char **words, struct program_command *command)
+static bool parse_server(struct command_room *buffer, char **words, struct program_command *command)
 {
     char *path = strchr(words[0], ':');
 
     if (path != NULL) {
         *path++ = 0;
     }
-    command->words = room->server_words;
+    command->words = buffer->server_words;
     command->kind = strcmp(words[0], "binary") == 0    ? PROGRAM_TERRARIUM
                     : strcmp(words[0], "apache") == 0  ? PROGRAM_APACHE
                     : strcmp(words[0], "builtin") == 0 ? PROGRAM_BUILTIN
                                                        : PROGRAM_APPLICATION;
     if (command->kind == PROGRAM_APPLICATION || (path != NULL && path[0] == 0) ||
         (path != NULL && command->kind == PROGRAM_BUILTIN)) {
-        return refuse(room, "a server is one of " SERVERS);
+        return refuse(buffer, "a server is one of " SERVERS);
     }
     if (words[1] != NULL) {
-        return refuse(room, "a server takes no arguments; put quotes around a path with blanks");
+        return refuse(buffer, "a server takes no arguments; put quotes around a path with blanks");
     }
     command->before_39 = command->kind == PROGRAM_APACHE &&
                          has_jar(path == NULL ? "/usr/share/java" : path, "-3.[4-8].*");
     return command->kind == PROGRAM_BUILTIN ||
-           (command->kind == PROGRAM_APACHE ? use_apache(room, path) : use_binary(room, path));
+           (command->kind == PROGRAM_APACHE ? use_apache(buffer, path) : use_binary(buffer, path));
 }
 
 /* ---- any program ---- */
@@ -265,16 +265,16 @@ static void check_placeholders(const char *command)
 static struct command_room *room_make(const struct unmodified_source *source)
 {
     static struct command_room *last;
-    struct command_room *room = calloc(1, sizeof(*room));
+    struct command_room *buffer = calloc(1, sizeof(*buffer));
 
-    if (room == NULL) {
+    if (buffer == NULL) {
         cli_error(source->place, "out of memory");
         return NULL;
     }
-    room->place = source->place;
-    room->before = last;
-    last = room;
-    return room;
+    buffer->place = source->place;
+    buffer->before = last;
+    last = buffer;
+    return buffer;
 }
 
 /* A copy of the text with the folder in the place of {here}; NULL when out of memory. */
@@ -304,114 +304,116 @@ static char *with_here(const char *text, const char *here)
 }
 
 /* The folder is filled in after the split, because it may have blanks. */
-static bool split(struct command_room *room, const char *here, const char *command, char *storage)
+static bool split(struct command_room *buffer, const char *here, const char *command, char *storage)
 {
-    pipe_split(command, storage, room->words);
-    for (char **word = room->words; *word != NULL; word++) {
+    pipe_split(command, storage, buffer->words);
+    for (char **word = buffer->words; *word != NULL; word++) {
         *word = strcmp(*word, "{python}") == 0 ? unmodified_python() : *word;
         if (*word == NULL) {
-            return refuse(room, "{python} needs a working python3 in the PATH; install it, or "
-                                "write the path of an interpreter");
+            return refuse(buffer, "{python} needs a working python3 in the PATH; install it, or "
+                                  "write the path of an interpreter");
         }
     }
-    for (char **word = room->words; here != NULL && *word != NULL; word++) {
+    for (char **word = buffer->words; here != NULL && *word != NULL; word++) {
         *word = with_here(*word, here);
         if (*word == NULL) {
-            return refuse(room, "out of memory");
+            return refuse(buffer, "out of memory");
         }
     }
     return true;
 }
 
 /* `len` is the length of the name at the start of the binding. */
-static bool parse_command(struct command_room *room, const char *here, const char *binding,
+static bool parse_command(struct command_room *buffer, const char *here, const char *binding,
                           size_t len, bool is_server, struct program_command *command)
 {
     char **words;
 
     if (strlen(binding) > COMMAND_BYTES) {
-        return refuse(room, "the command has more than %u bytes; put it into a script",
+        return refuse(buffer, "the command has more than %u bytes; put it into a script",
                       COMMAND_BYTES);
     }
     check_placeholders(binding);
-    memcpy(room->text, binding, len);
-    is_server = is_server || is_server_name(room->text);
-    if (!split(room, here, binding + len + 1, room->text + len + 1)) {
+    memcpy(buffer->text, binding, len);
+    is_server = is_server || is_server_name(buffer->text);
+    if (!split(buffer, here, binding + len + 1, buffer->text + len + 1)) {
         return false;
     }
-    words = take_environment(room);
-    *command = (struct program_command){.name = room->text,
-                                        .path = room->path,
+    words = take_environment(buffer);
+    *command = (struct program_command){.name = buffer->text,
+                                        .path = buffer->path,
                                         .words = (const char *const *)words,
-                                        .environment = room->environment,
-                                        .own_variables = (uint32_t)(words - room->words)};
+                                        .environment = buffer->environment,
+                                        .own_variables = (uint32_t)(words - buffer->words)};
     if (words[0] == NULL) {
-        return refuse(room, "expected a command after %s=", room->text);
+        return refuse(buffer, "expected a command after %s=", buffer->text);
     }
     if (!is_server && unmodified_has_roots()) { /* it may be looked up in one */
-        command->path = look_up(room, words[0]) == 0 ? room->path : words[0];
+        command->path = look_up(buffer, words[0]) == 0 ? buffer->path : words[0];
         return true;
     }
     if (needs_shell(words)) {
-        return refuse(room, "the command runs without a shell; write sh -c 'COMMAND' to get one");
+        return refuse(buffer, "the command runs without a shell; write sh -c 'COMMAND' to get one");
     }
-    return is_server ? parse_server(room, words, command) : find_executable(room, words[0]);
+    return is_server ? parse_server(buffer, words, command) : find_executable(buffer, words[0]);
 }
 
 bool unmodified_parse(const struct unmodified_source *source, const char *binding,
                       struct program_command *command)
 {
-    struct command_room *room = room_make(source);
+    struct command_room *buffer = room_make(source);
     size_t len = binding == NULL ? 0 : name_length(binding, NAME_LETTERS "-");
 
-    if (room != NULL && len == 0) {
-        return refuse(room, "expected NAME=COMMAND, such as app=\"python3 app.py {hosts}\" or "
-                            "servers=binary");
+    if (buffer != NULL && len == 0) {
+        return refuse(buffer, "expected NAME=COMMAND, such as app=\"python3 app.py {hosts}\" or "
+                              "servers=binary");
     }
-    return room != NULL && parse_command(room, source->here, binding, len, false, command);
+    return buffer != NULL && parse_command(buffer, source->here, binding, len, false, command);
 }
 
 /* ---- parts ---- */
 
 /* The first line of the value is the path, and the rest is the text. */
-static bool parse_file(struct command_room *room, const char *here, const char *value,
+static bool parse_file(struct command_room *buffer, const char *here, const char *value,
                        struct program_part *part)
 {
     const size_t len = strcspn(value, "\n");
     const struct span path = text_trim(span_make(value, len));
 
-    snprintf(room->path, sizeof(room->path), "%.*s", (int)path.len, (const char *)path.at);
-    part->kind = strncmp(room->path, "{data}/", 7) == 0 ? PART_DATA : PART_FILE;
-    if ((part->kind == PART_FILE && strncmp(room->path, "{config}/", 9) != 0) ||
-        room->path[strlen(room->path) - 1] == '/' || strpbrk(room->path, " \t") != NULL) {
-        return refuse(room, "expected a path without blanks, {config}/NAME or {data}/NAME, and "
-                            "the text of the file in the next lines");
+    snprintf(buffer->path, sizeof(buffer->path), "%.*s", (int)path.len, (const char *)path.at);
+    part->kind = strncmp(buffer->path, "{data}/", 7) == 0 ? PART_DATA : PART_FILE;
+    if ((part->kind == PART_FILE && strncmp(buffer->path, "{config}/", 9) != 0) ||
+        buffer->path[strlen(buffer->path) - 1] == '/' || strpbrk(buffer->path, " \t") != NULL) {
+        return refuse(buffer, "expected a path without blanks, {config}/NAME or {data}/NAME, and "
+                              "the text of the file in the next lines");
     }
-    room->words[0] = room->path;
-    room->words[1] = with_here(value[len] == 0 ? "" : value + len + 1, here);
-    if (room->words[1] == NULL || strlen(room->words[1]) > TEXT_BYTES) {
-        return refuse(room, "the text has more than %u bytes; let the program read it from a file",
+    buffer->words[0] = buffer->path;
+    buffer->words[1] = with_here(value[len] == 0 ? "" : value + len + 1, here);
+    if (buffer->words[1] == NULL || strlen(buffer->words[1]) > TEXT_BYTES) {
+        return refuse(buffer,
+                      "the text has more than %u bytes; let the program read it from a file",
                       TEXT_BYTES);
     }
     check_placeholders(value);
     part->command =
-        (struct program_command){.name = room->text, .words = (const char *const *)room->words};
+        (struct program_command){.name = buffer->text, .words = (const char *const *)buffer->words};
     return true;
 }
 
-static bool parse_rollback(struct command_room *room, const char *value, struct program_part *part)
+static bool parse_rollback(struct command_room *buffer, const char *value,
+                           struct program_part *part)
 {
     const struct span word = text_trim(span_text(value));
 
-    snprintf(room->path, sizeof(room->path), "%.*s", (int)word.len, (const char *)word.at);
-    room->server_words[0] = strcasecmp(room->path, "yes") == 0 ? "yes" : NULL;
-    part->command = (struct program_command){.name = room->text, .words = room->server_words};
-    return room->server_words[0] != NULL || strcasecmp(room->path, "no") == 0 ||
-           refuse(room, "expected yes or no: may a server go back from its next version?");
+    snprintf(buffer->path, sizeof(buffer->path), "%.*s", (int)word.len, (const char *)word.at);
+    buffer->server_words[0] = strcasecmp(buffer->path, "yes") == 0 ? "yes" : NULL;
+    part->command = (struct program_command){.name = buffer->text, .words = buffer->server_words};
+    return buffer->server_words[0] != NULL || strcasecmp(buffer->path, "no") == 0 ||
+           refuse(buffer, "expected yes or no: may a server go back from its next version?");
 }
 
 /* Without quotes, blanks are a part of the folder's name. */
-static bool parse_tests(struct command_room *room, const char *here, const char *value,
+static bool parse_tests(struct command_room *buffer, const char *here, const char *value,
                         struct program_part *part)
 {
     struct span name = text_trim(span_text(value));
@@ -420,60 +422,60 @@ static bool parse_tests(struct command_room *room, const char *here, const char 
     if (name.len > 1 && strchr("'\"", name.at[0]) != NULL && name.at[name.len - 1] == name.at[0]) {
         name = span_make(name.at + 1, name.len - 2);
     }
-    if (name.len == 0 || name.len >= sizeof(room->path)) {
-        return refuse(room, "expected the folder of the test templates, such as {here}/tests");
+    if (name.len == 0 || name.len >= sizeof(buffer->path)) {
+        return refuse(buffer, "expected the folder of the test templates, such as {here}/tests");
     }
-    memcpy(room->path, name.at, name.len);
-    folder = with_here(room->path, here);
-    room->words[0] = folder;
+    memcpy(buffer->path, name.at, name.len);
+    folder = with_here(buffer->path, here);
+    buffer->words[0] = folder;
     part->command =
-        (struct program_command){.name = room->text, .words = (const char *const *)room->words};
-    return folder != NULL || refuse(room, "out of memory");
+        (struct program_command){.name = buffer->text, .words = (const char *const *)buffer->words};
+    return folder != NULL || refuse(buffer, "out of memory");
 }
 
-static bool parse_host_entry(struct command_room *room, const char *here, const char *value,
+static bool parse_host_entry(struct command_room *buffer, const char *here, const char *value,
                              struct program_part *part)
 {
     const size_t len = strlen(value);
     char *storage = len > TEXT_BYTES ? NULL : malloc(len + 1);
     bool good;
 
-    room->list = storage == NULL ? NULL : calloc(len + 1, sizeof(*room->list));
-    good = room->list != NULL;
+    buffer->list = storage == NULL ? NULL : calloc(len + 1, sizeof(*buffer->list));
+    good = buffer->list != NULL;
     if (good) {
-        pipe_split(value, storage, room->list);
+        pipe_split(value, storage, buffer->list);
     }
-    for (char **word = room->list; good && *word != NULL; word++) {
+    for (char **word = buffer->list; good && *word != NULL; word++) {
         *word = with_here(*word, here);
         good = *word != NULL;
     }
     free(storage);
     part->command =
-        (struct program_command){.name = room->text, .words = (const char *const *)room->list};
-    return (good || refuse(room, "an entry may have at most %u bytes", TEXT_BYTES)) &&
-           (part->kind != PART_ROOT || unmodified_expect_roots(room->place)) &&
-           unmodified_check_host_entry(room->place, part->kind, room->list);
+        (struct program_command){.name = buffer->text, .words = (const char *const *)buffer->list};
+    return (good || refuse(buffer, "an entry may have at most %u bytes", TEXT_BYTES)) &&
+           (part->kind != PART_ROOT || unmodified_expect_roots(buffer->place)) &&
+           unmodified_check_host_entry(buffer->place, part->kind, buffer->list);
 }
 
 /* action.NAME=COMMAND */
-static bool parse_action(struct command_room *room, const char *here, const char *binding,
+static bool parse_action(struct command_room *buffer, const char *here, const char *binding,
                          struct program_part *part)
 {
     const char *name = strchr(binding, '.') + 1;
     const struct span word = span_make(name, name_length(name, NAME_LETTERS "-"));
 
     if (word.len == 0 || word.len > ACTION_NAME_BYTES || strchr("-_0123456789", name[0]) != NULL) {
-        return refuse(room, "the name of an action begins with a letter, and has at most 31 "
-                            "letters, digits, - and _");
+        return refuse(buffer, "the name of an action begins with a letter, and has at most 31 "
+                              "letters, digits, - and _");
     }
     if (part->kind == PART_LEAVE || part->kind == PART_JOIN || part->kind == PART_ROLLBACK ||
         span_is(word, "upgrade") || span_is(word, "as") || span_is(word, "for") ||
         span_is(word, "optional")) {
-        return refuse(room, "this word has a meaning already; choose another name, or use "
-                            "node.leave, node.join or node.next (docs/simulate/actions.md)");
+        return refuse(buffer, "this word has a meaning already; choose another name, or use "
+                              "node.leave, node.join or node.next (docs/simulate/actions.md)");
     }
     part->kind = PART_ACTION;
-    if (!parse_command(room, here, binding, strcspn(binding, "="), false, &part->command)) {
+    if (!parse_command(buffer, here, binding, strcspn(binding, "="), false, &part->command)) {
         return false;
     }
     part->command.name += name - binding;
@@ -495,44 +497,45 @@ static enum part_kind kind_named(const char *word)
 bool unmodified_parse_part(const struct unmodified_source *source, const char *binding,
                            struct program_part *part)
 {
-    struct command_room *room = room_make(source);
+    struct command_room *buffer = room_make(source);
     const size_t owner_len = strspn(binding, NAME_LETTERS "-");
     const size_t len = strcspn(binding, "=");
     bool good;
 
-    if (room == NULL) {
+    if (buffer == NULL) {
         return false;
     }
     part->kind = kind_named(binding + owner_len);
     /* A group or an application may also be named "action", and have files and steps. */
     if (strncmp(binding, "action.", 7) == 0 && part->kind >= PART_TESTS) {
-        return parse_action(room, source->here, binding, part);
+        return parse_action(buffer, source->here, binding, part);
     }
     if (owner_len == 0 || owner_len > COMMAND_BYTES || part->kind == PART_ACTION) {
-        return refuse(room,
+        return refuse(buffer,
                       "expected NAME, NAME.file, NAME.prepare, NAME.init or NAME.form before the = "
                       "(docs/simulate/your-servers.md), NAME.tests (docs/simulate/templates.md), "
                       "an entry such as NAME.root (docs/simulate/images.md), or action.NAME, "
                       "NAME.leave, NAME.join, "
                       "NAME.next or NAME.rollback (docs/simulate/actions.md)");
     }
-    memcpy(room->text, binding, owner_len);
-    if (is_server_name(room->text) && part->kind < PART_NEXT) {
-        return refuse(room, "a ZooKeeper server has no files or steps; use config= in the cluster "
-                            "line");
+    memcpy(buffer->text, binding, owner_len);
+    if (is_server_name(buffer->text) && part->kind < PART_NEXT) {
+        return refuse(buffer,
+                      "a ZooKeeper server has no files or steps; use config= in the cluster "
+                      "line");
     }
     if (part->kind == PART_ROLLBACK) {
-        return parse_rollback(room, binding + len + 1, part);
+        return parse_rollback(buffer, binding + len + 1, part);
     }
     if (part->kind == PART_TESTS) {
-        return parse_tests(room, source->here, binding + len + 1, part);
+        return parse_tests(buffer, source->here, binding + len + 1, part);
     }
     if (part->kind >= PART_ROOT && part->kind <= PART_READY) {
-        return parse_host_entry(room, source->here, binding + len + 1, part);
+        return parse_host_entry(buffer, source->here, binding + len + 1, part);
     }
-    good = part->kind == PART_FILE ? parse_file(room, source->here, binding + len + 1, part)
-                                   : parse_command(room, source->here, binding, len,
-                                                   is_server_name(room->text), &part->command);
-    room->text[owner_len] = 0;
+    good = part->kind == PART_FILE ? parse_file(buffer, source->here, binding + len + 1, part)
+                                   : parse_command(buffer, source->here, binding, len,
+                                                   is_server_name(buffer->text), &part->command);
+    buffer->text[owner_len] = 0;
     return good;
 }

@@ -31,7 +31,7 @@ static void write_core(uint32_t process, const struct tracee *tracee, int signal
     const uint64_t now_us = sim_now(run_face(cores.run)->sim);
     char executable[PATH_MAX];
     char path[PATH_MAX];
-    char room[9 * PATH_MAX];
+    char buffer[9 * PATH_MAX];
     struct text command;
     int file;
 
@@ -42,14 +42,14 @@ static void write_core(uint32_t process, const struct tracee *tracee, int signal
         cores.failed = true;
     } else {
         tracee_executable(tracee, executable, sizeof(executable));
-        text_init(&command, room, sizeof(room));
+        text_init(&command, buffer, sizeof(buffer));
         cli_shell_word(&command, executable);
         text_char(&command, ' ');
         cli_shell_word(&command, path);
         fflush(stdout);
         fprintf(stderr, "%s at %llu.%06llu%s: gdb %s\n", name,
                 (unsigned long long)(now_us / 1000000), (unsigned long long)(now_us % 1000000),
-                signal == 0 ? "" : ", as it crashes", room);
+                signal == 0 ? "" : ", as it crashes", buffer);
     }
     (void)close(file);
 }

@@ -470,14 +470,14 @@ static size_t take_line(struct span lines, size_t at, char line[LINE_BYTES])
 bool unmodified_has_inputs(struct span list)
 {
     char line[LINE_BYTES];
-    char room[80];
+    char buffer[80];
     struct text why;
 
     commands_line(line);
     if (!span_has_prefix(list, line)) {
         return false;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     for (size_t at = 0; at < list.len && why.len == 0;) {
         at = take_line(list, at, line);
         compare_line(line, &why);
@@ -526,18 +526,18 @@ void unmodified_compare_depends(const struct scenario *scenario)
     commands_line(commands);
     for (size_t at = 0; at < file.len;) {
         char line[LINE_BYTES];
-        char room[600];
+        char buffer[600];
         struct text why;
 
         at = take_line(span_make(file.at, file.len), at, line);
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         same_commands = same_commands || strcmp(line, commands) == 0;
         if (!same_commands || strncmp(line, "options ", 8) != 0) {
             compare_line(line, &why);
         }
         if (why.len > 0 && count++ < SHOWN_MAX) {
             fprintf(cli_message(), "%s: warning: the replay may differ: %s\n", scenario->file,
-                    room);
+                    buffer);
         }
     }
     if (count > SHOWN_MAX) {

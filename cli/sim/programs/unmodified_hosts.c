@@ -20,13 +20,13 @@
 
 static bool refuse(const char *place, const char *word, const char *why)
 {
-    char room[2 * PATH_MAX];
+    char buffer[2 * PATH_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_quoted(&text, span_text(word));
     text_format(&text, "%s%s" MANUAL, word[0] == 0 ? "" : ": ", why);
-    cli_error(place, room);
+    cli_error(place, buffer);
     return false;
 }
 

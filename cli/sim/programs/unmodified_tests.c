@@ -38,17 +38,17 @@ struct listing {
 __attribute__((format(printf, 3, 4))) static bool refuse(const struct listing *listing,
                                                          const char *path, const char *format, ...)
 {
-    char room[2 * PATH_MAX];
+    char buffer[2 * PATH_MAX];
     struct text why;
     va_list values;
 
-    text_init(&why, room, PATH_MAX);
+    text_init(&why, buffer, PATH_MAX);
     text_quoted(&why, span_text(path));
     text_str(&why, ": ");
     va_start(values, format);
-    vsnprintf(room + why.len, sizeof(room) - why.len, format, values);
+    vsnprintf(buffer + why.len, sizeof(buffer) - why.len, format, values);
     va_end(values);
-    cli_error(listing->place, room);
+    cli_error(listing->place, buffer);
     return false;
 }
 
@@ -137,7 +137,7 @@ static bool is_plain_name(const char *name)
 
 static bool take_other_program(const struct listing *listing, const char *path, const char *name)
 {
-    char room[2 * NAME_BYTES];
+    char buffer[2 * NAME_BYTES];
     struct text shown;
 
     if (find_intended_prefix(name) != NULL) {
@@ -146,19 +146,19 @@ static bool take_other_program(const struct listing *listing, const char *path, 
                       "command, begin its name with " HELPER MANUAL,
                       find_intended_prefix(name));
     }
-    text_init(&shown, room, sizeof(room));
+    text_init(&shown, buffer, sizeof(buffer));
     text_quoted(&shown, span_text(name));
     fprintf(cli_message(),
             "%s: note: %s is not run, because its name has no prefix such as parallel_driver_\n",
-            listing->place, room);
+            listing->place, buffer);
     return true;
 }
 
 static bool take_file(struct listing *listing, const char *template, const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
-    char room[PATH_MAX];
-    const char *real = locate(listing, path, room);
+    char buffer[PATH_MAX];
+    const char *real = locate(listing, path, buffer);
     const char *mistake;
 
     if (test_kind_of(span_text(name)) == TEST_KINDS) {
@@ -231,7 +231,7 @@ static bool advance(const struct listing *listing, const char *folder, const str
 
 static bool is_folder(const struct listing *listing, const char *path)
 {
-    char room[PATH_MAX];
+    char buffer[PATH_MAX];
     struct stat status;
 
     for (const char *const *copy = host_entry(listing->host, PART_COPY); *copy != NULL; copy += 2) {
@@ -239,7 +239,7 @@ static bool is_folder(const struct listing *listing, const char *path)
             return true;
         }
     }
-    return stat(locate(listing, path, room), &status) == 0 && S_ISDIR(status.st_mode);
+    return stat(locate(listing, path, buffer), &status) == 0 && S_ISDIR(status.st_mode);
 }
 
 /* Take the files of the folder, or with `deeper` those of its subfolders. */
@@ -317,10 +317,10 @@ const char *const *unmodified_list_tests(const char *place, const char *folder,
 bool unmodified_tests_fit(const struct scenario *scenario, const struct programs *programs)
 {
     const struct scn_line *line = templates_line(scenario);
-    char room[1000];
+    char buffer[1000];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (layers_have(scenario->guest, LAYER_TEMPLATES)) {
         (void)templates_fit(scenario, &why);
     }
@@ -335,7 +335,7 @@ bool unmodified_tests_fit(const struct scenario *scenario, const struct programs
     }
     if (why.len > 0) {
         fprintf(cli_message(), "%s%s%s: %s" MANUAL "\n", scenario->file, line == NULL ? "" : ":",
-                line == NULL ? "" : decimal_u64(line->number).at, room);
+                line == NULL ? "" : decimal_u64(line->number).at, buffer);
     }
     return why.len == 0;
 }

@@ -53,11 +53,11 @@ static void start_again(char **words, uint32_t count)
     const uint32_t first = count;
     FILE *line = fopen("/proc/self/cmdline", "re");
     char program[PATH_MAX];
-    size_t room = 0;
+    size_t capacity = 0;
 
     for (words[count] = NULL;
-         line != NULL && count + 1 < WORDS_MAX && getdelim(&words[count], &room, 0, line) > 0;
-         room = 0) {
+         line != NULL && count + 1 < WORDS_MAX && getdelim(&words[count], &capacity, 0, line) > 0;
+         capacity = 0) {
         words[++count] = NULL;
     }
     free(words[count]);

@@ -51,10 +51,10 @@ struct realnet {
 
 /* ---- messages ---- */
 
-static bool realnet_read(int fd, void *room, size_t len)
+static bool realnet_read(int fd, void *buffer, size_t len)
 {
     for (size_t come = 0; come < len;) {
-        ssize_t more = read(fd, (char *)room + come, len - come);
+        ssize_t more = read(fd, (char *)buffer + come, len - come);
 
         if (more == 0 || (more < 0 && errno != EINTR)) {
             return false;

@@ -144,7 +144,7 @@ int child_end(struct child *child, bool itself)
     return status;
 }
 
-void child_print_end(int status, const char *directory, char *room, size_t size)
+void child_print_end(int status, const char *directory, char *buffer, size_t size)
 {
     char path[REALNET_PATH_MAX];
     char line[200] = "";
@@ -157,10 +157,10 @@ void child_print_end(int status, const char *directory, char *room, size_t size)
     }
     line[strcspn(line, "\n")] = '\0';
     if (WIFSIGNALED(status)) {
-        snprintf(room, size, "was killed by signal %d; last line of its output: %s",
+        snprintf(buffer, size, "was killed by signal %d; last line of its output: %s",
                  WTERMSIG(status), line);
     } else {
-        snprintf(room, size, "exited with code %d; last line of its output: %s",
+        snprintf(buffer, size, "exited with code %d; last line of its output: %s",
                  WEXITSTATUS(status), line);
     }
 }

@@ -19,15 +19,15 @@
 static const char *const files_places[] = {"data/version-2", "log/version-2"};
 #define FILES_PLACES 2u
 
-const char *files_path(char room[REALNET_PATH_MAX], const char *directory, const char *name)
+const char *files_path(char buffer[REALNET_PATH_MAX], const char *directory, const char *name)
 {
     struct text text;
 
-    text_init(&text, room, REALNET_PATH_MAX);
+    text_init(&text, buffer, REALNET_PATH_MAX);
     text_str(&text, directory);
     text_char(&text, '/');
     text_str(&text, name);
-    return room;
+    return buffer;
 }
 
 /* Call `each` for every regular file; false when one call failed or the directory cannot be

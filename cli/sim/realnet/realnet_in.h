@@ -47,8 +47,8 @@ void wire_set(const struct wire *wire, uint32_t from, uint32_t to, const struct 
 
 /* ---- realnet_files.c: the disk of a process ---- */
 
-/* DIRECTORY/NAME, written to `room`. */
-const char *files_path(char room[REALNET_PATH_MAX], const char *directory, const char *name);
+/* DIRECTORY/NAME, written to `buffer`. */
+const char *files_path(char buffer[REALNET_PATH_MAX], const char *directory, const char *name);
 /* Write the files of the world into `directory`, and remove all others. */
 bool files_lay(const struct sim *sim, uint32_t process, const char *directory);
 /* Copy the files in the directory to the world. */
@@ -72,6 +72,6 @@ bool child_start(struct child *child, const struct machine *machine, const char 
 /* Wait some seconds for the process to end by itself, or kill it; returns its exit status. */
 int child_end(struct child *child, bool itself);
 /* Describe the exit status, with the last line of its log. */
-void child_print_end(int status, const char *directory, char *room, size_t size);
+void child_print_end(int status, const char *directory, char *buffer, size_t size);
 
 #endif

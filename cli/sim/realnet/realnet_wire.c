@@ -172,7 +172,7 @@ static uint64_t wire_deliver(struct carrier *carrier)
 static _Noreturn void wire_carry(struct carrier *carrier)
 {
     struct pollfd ready[REALNET_MACHINES_MAX];
-    uint8_t room[PACKET_MAX];
+    uint8_t buffer[PACKET_MAX];
     uint32_t count = carrier->wire->count;
 
     for (uint32_t i = 0; i < count; i++) {
@@ -192,8 +192,8 @@ static _Noreturn void wire_carry(struct carrier *carrier)
         for (uint32_t i = 0; i < count; i++) {
             ssize_t len;
 
-            while (ready[i].revents != 0 && (len = read(ready[i].fd, room, sizeof room)) > 0) {
-                wire_take(carrier, i, room, (size_t)len);
+            while (ready[i].revents != 0 && (len = read(ready[i].fd, buffer, sizeof buffer)) > 0) {
+                wire_take(carrier, i, buffer, (size_t)len);
             }
         }
     }

@@ -109,17 +109,17 @@ struct backend_ticket {
 bool mit_begin(struct mit_call *call, const struct kerberos_request *request,
                struct job_result *result);
 void mit_end(struct mit_call *call);
-/* Copy a setting into `room` as a C string. `what` names it in the reason. */
-bool mit_copy(struct mit_call *call, const char *what, struct span text, char *room, size_t size);
+/* Copy a setting into `buffer` as a C string. `what` names it in the reason. */
+bool mit_copy(struct mit_call *call, const char *what, struct span text, char *buffer, size_t size);
 /* The caller frees the principal. */
 krb5_principal mit_parse(struct mit_call *call, const char *name);
-/* Returns `room`. */
+/* Returns `buffer`. */
 const char *mit_unparse(struct mit_call *call, krb5_const_principal principal,
-                        char room[MIT_NAME_MAX]);
+                        char buffer[MIT_NAME_MAX]);
 
 /* ---- mit_why.c: each function sets the result to a failure ---- */
-/* The library's message for the last error. Returns `room`. */
-const char *mit_message(struct mit_call *call, krb5_error_code code, char room[MIT_TEXT_MAX]);
+/* The library's message for the last error. Returns `buffer`. */
+const char *mit_message(struct mit_call *call, krb5_error_code code, char buffer[MIT_TEXT_MAX]);
 struct mit_status {
     OM_uint32 major, minor;
 };

@@ -52,7 +52,7 @@ bool kerberos_is_built(void)
     return true;
 }
 
-bool mit_copy(struct mit_call *call, const char *what, struct span text, char *room, size_t size)
+bool mit_copy(struct mit_call *call, const char *what, struct span text, char *buffer, size_t size)
 {
     if (text.len >= size || (text.len > 0 && memchr(text.at, 0, text.len) != NULL)) {
         job_fail(call->result, KERBEROS_UNUSABLE,
@@ -60,7 +60,7 @@ bool mit_copy(struct mit_call *call, const char *what, struct span text, char *r
                  size - 1);
         return false;
     }
-    snprintf(room, size, "%.*s", (int)text.len, text.len == 0 ? "" : (const char *)text.at);
+    snprintf(buffer, size, "%.*s", (int)text.len, text.len == 0 ? "" : (const char *)text.at);
     return true;
 }
 
@@ -140,14 +140,14 @@ krb5_principal mit_parse(struct mit_call *call, const char *name)
 }
 
 const char *mit_unparse(struct mit_call *call, krb5_const_principal principal,
-                        char room[MIT_NAME_MAX])
+                        char buffer[MIT_NAME_MAX])
 {
     char *name = NULL;
 
-    room[0] = '\0';
+    buffer[0] = '\0';
     if (call->mit->krb5_unparse_name(call->context, principal, &name) == 0) {
-        snprintf(room, MIT_NAME_MAX, "%s", name);
+        snprintf(buffer, MIT_NAME_MAX, "%s", name);
         call->mit->krb5_free_unparsed_name(call->context, name);
     }
-    return room;
+    return buffer;
 }

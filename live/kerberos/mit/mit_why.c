@@ -8,13 +8,13 @@
 #define MIT_SKEW  "synchronise the clocks of both hosts and of the KDC, for example with NTP"
 #define MIT_TRACE "set KRB5_TRACE=/dev/stderr to see the library's steps"
 
-const char *mit_message(struct mit_call *call, krb5_error_code code, char room[MIT_TEXT_MAX])
+const char *mit_message(struct mit_call *call, krb5_error_code code, char buffer[MIT_TEXT_MAX])
 {
     const char *message = call->mit->krb5_get_error_message(call->context, code);
 
-    snprintf(room, MIT_TEXT_MAX, "%s", message);
+    snprintf(buffer, MIT_TEXT_MAX, "%s", message);
     call->mit->krb5_free_error_message(call->context, message);
-    return room;
+    return buffer;
 }
 
 void mit_fail_gss(struct mit_call *call, enum kerberos_outcome outcome, const char *advice,

@@ -77,14 +77,14 @@ int64_t calls_handle(struct thread *thread)
 {
     const uint64_t number = thread->call.number;
     const struct call call = number < ARRAY_COUNT(calls) ? calls[number] : (struct call){0};
-    char room[48];
+    char buffer[48];
     struct text what;
 
-    text_init(&what, room, sizeof(room));
+    text_init(&what, buffer, sizeof(buffer));
     switch (call.support) {
     case SUPPORT_UNLISTED:
         text_format(&what, "system call number %u of x86-64", (unsigned)number);
-        return unsupported(thread, ENOSYS, room, NO_ADVICE);
+        return unsupported(thread, ENOSYS, buffer, NO_ADVICE);
     case SUPPORT_MODELLED:
         return call_handler(thread, &call);
     case SUPPORT_PASSED:
@@ -94,8 +94,8 @@ int64_t calls_handle(struct thread *thread)
     case SUPPORT_PROBED:
     case SUPPORT_MISSING:
         text_format(&what, SIM_REFUSED_CALL "%s", call.name);
-        return call.support == SUPPORT_PROBED ? call_probe(thread, &call, room)
-                                              : unsupported(thread, call.error, room, call.note);
+        return call.support == SUPPORT_PROBED ? call_probe(thread, &call, buffer)
+                                              : unsupported(thread, call.error, buffer, call.note);
     }
     UNREACHABLE();
 }

@@ -65,8 +65,8 @@ void crashes_read(struct thread *thread, struct span bytes)
     while (bytes.len > 0) {
         const uint8_t *end = memchr(bytes.at, '\n', bytes.len);
         const size_t len = end == NULL ? bytes.len : (size_t)(end - bytes.at);
-        const size_t room = sizeof(errors->line) - errors->len;
-        const size_t kept = len < room ? len : room;
+        const size_t capacity = sizeof(errors->line) - errors->len;
+        const size_t kept = len < capacity ? len : capacity;
 
         memcpy(errors->line + errors->len, bytes.at, kept);
         errors->len += kept;

@@ -76,12 +76,12 @@ static bool interface_describe(const struct kernel *kernel, uint32_t index, uint
 
 static int64_t interfaces_lack(struct thread *thread, uint32_t question)
 {
-    char room[48];
+    char buffer[48];
     struct text what;
 
-    text_init(&what, room, sizeof(room));
+    text_init(&what, buffer, sizeof(buffer));
     text_format(&what, "ioctl %u on a socket", (unsigned)question);
-    return unsupported(thread, ENOTTY, room, NO_ADVICE);
+    return unsupported(thread, ENOTTY, buffer, NO_ADVICE);
 }
 
 static int64_t interfaces_ask(struct thread *thread, uint32_t question, uint64_t at)

@@ -64,7 +64,7 @@ static void listing_add(struct folder_listing *listing, int folder, const struct
 static int64_t listing_read(struct kernel *kernel, int folder, const struct stat *status)
 {
     struct folder_listing *listing = &kernel->listing;
-    uint8_t *room = kernel_scratch(kernel, READ_BYTES + sizeof(struct dirent64));
+    uint8_t *buffer = kernel_scratch(kernel, READ_BYTES + sizeof(struct dirent64));
     const struct dirent64 *entry;
     ssize_t len;
 
@@ -72,9 +72,9 @@ static int64_t listing_read(struct kernel *kernel, int folder, const struct stat
     bytes_clear(&listing->names);
     listing->inode = 0;
     (void)lseek(folder, 0, SEEK_SET);
-    while ((len = getdents64(folder, room, READ_BYTES)) > 0) {
+    while ((len = getdents64(folder, buffer, READ_BYTES)) > 0) {
         for (ssize_t at = 0; at < len; at += entry->d_reclen) {
-            entry = (const void *)(room + at);
+            entry = (const void *)(buffer + at);
             listing_add(listing, folder, entry);
         }
     }
@@ -141,7 +141,7 @@ static int64_t listing_put(struct thread *thread, off_t *position)
     struct kernel *kernel = thread->kernel;
     const struct listed *entries = (const void *)kernel->listing.entries.at;
     const size_t count = kernel->listing.entries.len / sizeof(*entries);
-    const uint32_t room = (uint32_t)arg(thread, 2);
+    const uint32_t capacity = (uint32_t)arg(thread, 2);
     int64_t len = 0;
 
     bytes_clear(&kernel->scratch);
@@ -149,7 +149,7 @@ static int64_t listing_put(struct thread *thread, off_t *position)
         const uint32_t next = i + 1 < count ? entries[i + 1].position : POSITION_END;
 
         put_entry(thread, &entries[i], next);
-        if (kernel->scratch.len > room) {
+        if (kernel->scratch.len > capacity) {
             return len > 0 ? len : -EINVAL;
         }
         if (next != entries[i].position) {

@@ -74,12 +74,12 @@ static void put_host(const struct kernel *kernel, uint32_t process, struct bytes
 {
     const struct program_host *host = kernel->hosts->at[process];
     const char *own = sim_name(kernel->run->sim, process);
-    char room[20];
+    char buffer[20];
     struct text address;
 
-    text_init(&address, room, sizeof(room));
+    text_init(&address, buffer, sizeof(buffer));
     host_put_address(programs_address(kernel->hosts, process), &address);
-    bytes_raw(out, room, address.len);
+    bytes_raw(out, buffer, address.len);
     for (size_t i = 0; host != NULL && host_entry(host, PART_HOST_NAMES)[i] != NULL; i++) {
         bytes_u8(out, ' ');
         bytes_raw(out, host_entry(host, PART_HOST_NAMES)[i],
@@ -118,13 +118,13 @@ static struct sockaddr_in network_parse(const struct kernel *kernel, struct span
 }
 
 static struct span network_print(const struct kernel *kernel, uint32_t host, in_port_t port,
-                                 char room[80])
+                                 char buffer[80])
 {
     struct text text;
 
-    text_init(&text, room, 80);
+    text_init(&text, buffer, 80);
     text_format(&text, "%s:%u", sim_name(kernel->run->sim, host), (unsigned)ntohs(port));
-    return span_make(room, text.len);
+    return span_make(buffer, text.len);
 }
 
 /* ---- listeners ---- */
@@ -150,7 +150,7 @@ static bool network_needs_listener(const struct kernel *kernel, const struct soc
 int64_t network_listen(struct kernel *kernel, const struct socket *socket)
 {
     const in_port_t port = socket->local.sin_port;
-    char room[80];
+    char buffer[80];
 
     if (!network_needs_listener(kernel, socket)) {
         return 0;
@@ -159,7 +159,7 @@ int64_t network_listen(struct kernel *kernel, const struct socket *socket)
         return kernel_refuse(kernel, "more than 16 listening sockets", "turn some ports off");
     }
     kernel->listener_count++;
-    fx_listen(kernel->fx, ntohs(port), network_print(kernel, kernel->number, port, room));
+    fx_listen(kernel->fx, ntohs(port), network_print(kernel, kernel->number, port, buffer));
     return 0;
 }
 
@@ -220,11 +220,11 @@ void network_detach(struct kernel *kernel, struct socket *socket, bool reset)
 void network_dial(struct kernel *kernel, struct object *object, uint32_t host)
 {
     const struct socket *socket = object->socket;
-    char room[80];
+    char buffer[80];
 
     network_attach(kernel, object, (uint32_t)(++kernel->serial % CONN_ACCEPTED));
     fx_dial_within(kernel->fx, socket->conn,
-                   network_print(kernel, host, socket->remote.sin_port, room),
+                   network_print(kernel, host, socket->remote.sin_port, buffer),
                    connection_dial_limit_us(socket));
     if (!kernel->fx->failed) {
         kernel->fx->list[kernel->fx->count - 1].b = ntohs(socket->local.sin_port);

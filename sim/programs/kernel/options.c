@@ -171,7 +171,7 @@ void options_init(struct socket_options *options)
 
 static int64_t option_lacks(struct thread *thread, const struct request *request)
 {
-    char room[64];
+    char buffer[64];
     struct text what;
 
     if (request->level == SOL_SOCKET && request->name == SO_INCOMING_NAPI_ID) { /* every JVM */
@@ -189,7 +189,7 @@ static int64_t option_lacks(struct thread *thread, const struct request *request
         return unsupported_probe(thread, ENOPROTOOPT, SIM_REFUSED_OPTION "TCP_INQ",
                                  "kernels before 4.18 lack it too");
     }
-    text_init(&what, room, sizeof(room));
+    text_init(&what, buffer, sizeof(buffer));
     for (uint32_t i = 0; i < ARRAY_COUNT(lacking); i++) {
         if (lacking[i].level == request->level && lacking[i].name == request->name) {
             text_format(&what, SIM_REFUSED_OPTION "%s", lacking[i].text);
@@ -199,7 +199,7 @@ static int64_t option_lacks(struct thread *thread, const struct request *request
         text_format(&what, "socket option %u of level %u", (unsigned)request->name,
                     (unsigned)request->level);
     }
-    return unsupported(thread, ENOPROTOOPT, room, NO_ADVICE);
+    return unsupported(thread, ENOPROTOOPT, buffer, NO_ADVICE);
 }
 
 static bool option_level_fits(const struct object *object, int level)
@@ -474,7 +474,7 @@ HANDLER(getsockopt)
     struct request request = {.level = arg_int(thread, 1), .name = arg_int(thread, 2)};
     struct object *object;
     int64_t result = socket_find(thread, &object);
-    int room;
+    int capacity;
 
     if (result != 0) {
         return result;
@@ -482,17 +482,17 @@ HANDLER(getsockopt)
     if (!option_level_fits(object, request.level)) {
         return -EOPNOTSUPP;
     }
-    if (!tracee_read(thread->tracee, len_at, &room, sizeof(room))) {
+    if (!tracee_read(thread->tracee, len_at, &capacity, sizeof(capacity))) {
         return -EFAULT;
     }
-    if (room < 0) {
+    if (capacity < 0) {
         return -EINVAL;
     }
     result = option_get(thread, object, &request);
     if (result != 0) {
         return result;
     }
-    request.len = request.len < (uint32_t)room ? request.len : (uint32_t)room;
+    request.len = request.len < (uint32_t)capacity ? request.len : (uint32_t)capacity;
     if (!tracee_write(thread->tracee, value_at, &request.value, request.len)) {
         return -EFAULT;
     }

@@ -73,9 +73,9 @@ void output_split(struct thread *thread, struct object *object, struct span byte
     while (bytes.len > 0) {
         const uint8_t *end = memchr(bytes.at, '\n', bytes.len);
         size_t len = end == NULL ? bytes.len : (size_t)(end - bytes.at);
-        size_t room = LINE_BYTES - object->in.len;
+        size_t capacity = LINE_BYTES - object->in.len;
 
-        bytes_raw(&object->in, bytes.at, len < room ? len : room);
+        bytes_raw(&object->in, bytes.at, len < capacity ? len : capacity);
         if (end == NULL) {
             return;
         }

@@ -214,16 +214,16 @@ uint32_t packets_ready(const struct object *object)
 
 /* A stream joins packets, up to one with descriptors. Returns the last packet that it has read. */
 static struct packet *packets_gather(struct socket *socket, uint8_t *bytes, size_t *len,
-                                     size_t room)
+                                     size_t capacity)
 {
     for (struct list *at = socket->packets.next;; at = at->next) {
         struct packet *packet = LIST_ITEM(at, struct packet, link);
         size_t part = packet->len - packet->taken;
 
-        part = part < room - *len ? part : room - *len;
+        part = part < capacity - *len ? part : capacity - *len;
         memcpy(bytes + *len, packet->bytes + packet->taken, part);
         *len += part;
-        if (socket->type != SOCK_STREAM || packet->rights != NULL || *len == room ||
+        if (socket->type != SOCK_STREAM || packet->rights != NULL || *len == capacity ||
             at->next == &socket->packets) {
             return packet;
         }
@@ -251,8 +251,9 @@ int64_t packets_receive(struct thread *thread, struct object *object, struct tra
     struct socket *socket = object->socket;
     const bool stream = socket->type == SOCK_STREAM;
     const bool blocks = (object->flags & O_NONBLOCK) == 0 && (transfer->flags & MSG_DONTWAIT) == 0;
-    const size_t room = transfer->len < socket->packet_bytes ? transfer->len : socket->packet_bytes;
-    uint8_t *bytes = kernel_scratch(thread->kernel, room);
+    const size_t capacity =
+        transfer->len < socket->packet_bytes ? transfer->len : socket->packet_bytes;
+    uint8_t *bytes = kernel_scratch(thread->kernel, capacity);
     const struct packet *last;
     int64_t result = -object->error;
     size_t len = 0;
@@ -267,7 +268,7 @@ int64_t packets_receive(struct thread *thread, struct object *object, struct tra
     if (socket->packet_count == 0) {
         return object->in_ended && (blocks || socket->type != SOCK_DGRAM) ? 0 : -EAGAIN;
     }
-    last = packets_gather(socket, bytes, &len, room);
+    last = packets_gather(socket, bytes, &len, capacity);
     if (!tracee_scatter(thread->tracee, transfer->parts, transfer->count, bytes, len)) {
         return -EFAULT;
     }

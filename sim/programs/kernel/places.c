@@ -288,14 +288,14 @@ int64_t place_refuse(struct thread *thread, const struct place *place, int error
                                                         ? "containers also lack many such files"
                                                         : "the files of the host are read-only"};
     char given[PATH_BYTES] = "";
-    char room[sizeof(use.what)];
+    char buffer[sizeof(use.what)];
     struct text what;
 
     (void)paths_resolve(thread, place->given.folder, place->given.at, given);
-    text_init(&what, room, sizeof(room));
+    text_init(&what, buffer, sizeof(buffer));
     text_str(&what, error == ENOENT ? SIM_REFUSED_FILE : SIM_REFUSED_WRITE);
     text_quoted(&what, span_text(given));
-    return unsupported_record(thread->kernel, room, use);
+    return unsupported_record(thread->kernel, buffer, use);
 }
 
 /* On a real machine, the init system creates folders such as /run/postgresql. */

@@ -169,10 +169,10 @@ static void process_detach(struct process *process)
 
 static int64_t fail_to_start(struct kernel *kernel, const struct process *process, int error)
 {
-    char room[300];
+    char buffer[300];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "cannot %s %s: %s",
                 process->leads_task ? "run" : "be started:", process->starting,
                 error == ENOENT && kernel->root != NULL
@@ -180,7 +180,7 @@ static int64_t fail_to_start(struct kernel *kernel, const struct process *proces
                 : error == ENOENT  ? "the interpreter in its #! line does not exist, or is in /tmp"
                 : error == ENOEXEC ? "it is neither an x86-64 program nor a script with a #! line"
                                    : strerror(error));
-    return kernel_fail(kernel, room);
+    return kernel_fail(kernel, buffer);
 }
 
 static void thread_end_at_exec(struct thread *thread)
@@ -271,17 +271,17 @@ static void process_close_all(struct kernel *kernel, struct process *process)
 
 static void program_end(struct kernel *kernel, int status)
 {
-    char room[60];
+    char buffer[60];
     struct text why;
     uint64_t code;
 
     for (struct list *at = kernel->processes.next; at != &kernel->processes; at = at->next) {
         process_close_all(kernel, LIST_ITEM(at, struct process, link));
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     code = crashes_judge(kernel, LIST_ITEM(kernel->processes.next, struct process, link), status);
     programs_put_end(code, &why);
-    fx_halt(kernel->fx, code, span_make(room, why.len));
+    fx_halt(kernel->fx, code, span_make(buffer, why.len));
     kernel->over = true;
 }
 

@@ -290,7 +290,7 @@ void root_question_sync(struct thread *thread, int descriptor)
     struct kernel *kernel = thread->kernel;
     const struct tracer_mount *mount;
     char path[PATH_BYTES];
-    char room[400];
+    char buffer[400];
     const char *rest;
     struct stat status;
     struct text why;
@@ -310,7 +310,7 @@ void root_question_sync(struct thread *thread, int descriptor)
     }
     kernel->has_unsafe_sync = true;
     *strrchr(path, '/') = 0;
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s syncs files", sim_name(kernel->run->sim, kernel->number));
     if (shared) {
         text_format(&why,
@@ -324,7 +324,7 @@ void root_question_sync(struct thread *thread, int descriptor)
                                   : path,
                    &why);
     }
-    guest_warn(kernel->run, "unsimulated-fsync", span_text(room));
+    guest_warn(kernel->run, "unsimulated-fsync", span_text(buffer));
 }
 
 /* Start scripts change their user with `chroot /`, which also works without an image. */

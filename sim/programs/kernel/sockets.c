@@ -111,15 +111,16 @@ int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t le
                            const struct address *address)
 {
     const int len = (int)address->len;
-    int room;
+    int capacity;
 
-    if (!tracee_read(thread->tracee, len_at, &room, sizeof(room))) {
+    if (!tracee_read(thread->tracee, len_at, &capacity, sizeof(capacity))) {
         return -EFAULT;
     }
-    if (room < 0) {
+    if (capacity < 0) {
         return -EINVAL;
     }
-    if (!tracee_write(thread->tracee, at, &address->local, (size_t)(room < len ? room : len))) {
+    if (!tracee_write(thread->tracee, at, &address->local,
+                      (size_t)(capacity < len ? capacity : len))) {
         return -EFAULT;
     }
     return thread_put(thread, len_at, &len, sizeof(len));
@@ -146,7 +147,7 @@ int64_t socket_wait(struct thread *thread, struct object *object, uint32_t event
 
 static int64_t socket_lacks_domain(struct thread *thread, int domain)
 {
-    char room[48];
+    char buffer[48];
     struct text what;
 
     if (domain == AF_INET6) {
@@ -159,9 +160,9 @@ static int64_t socket_lacks_domain(struct thread *thread, int domain)
     if (domain <= AF_UNSPEC || domain >= AF_MAX) {
         return -EAFNOSUPPORT;
     }
-    text_init(&what, room, sizeof(room));
+    text_init(&what, buffer, sizeof(buffer));
     text_format(&what, "a socket of address family %u", (unsigned)domain);
-    return unsupported(thread, EAFNOSUPPORT, room, "configure it to use TCP over IPv4");
+    return unsupported(thread, EAFNOSUPPORT, buffer, "configure it to use TCP over IPv4");
 }
 
 static int64_t socket_check_protocol(struct thread *thread, int domain, int type, int protocol)

@@ -167,13 +167,13 @@ static void read_native(struct stacks *stacks, const struct process *process)
 
 static void put_line(struct bytes *out, size_t indent, struct span line)
 {
-    char room[LINE_BYTES];
+    char buffer[LINE_BYTES];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     excerpt_put_plain(&text, line);
     bytes_fill(out, ' ', indent);
-    bytes_raw(out, room, text.len);
+    bytes_raw(out, buffer, text.len);
     bytes_u8(out, '\n');
 }
 
@@ -182,15 +182,15 @@ static void put_stacks(struct bytes *out, const struct stacks *stacks)
     const struct stack *all = (const void *)stacks->all.at;
 
     for (size_t i = 0; i < stacks->all.len / sizeof(*all); i++) {
-        char room[LINE_BYTES];
+        char buffer[LINE_BYTES];
         struct text title;
 
-        text_init(&title, room, sizeof(room));
+        text_init(&title, buffer, sizeof(buffer));
         text_str(&title, all[i].title);
         if (all[i].others > 0) {
             text_format(&title, ", and %u more with the same stack", all[i].others);
         }
-        put_line(out, 4, span_text(room));
+        put_line(out, 4, span_text(buffer));
         for (struct span rest = span_text(all[i].frames); rest.len > 0;) {
             put_line(out, 6, cut_at(&rest, "\n"));
         }
@@ -203,16 +203,16 @@ static void put_process(struct bytes *out, struct process *process)
     struct stacks native = {0};
     struct stacks own = {0};
     char path[PATH_BYTES];
-    char room[LINE_BYTES];
+    char buffer[LINE_BYTES];
     struct text title;
     enum runtime runtime;
 
     tracee_executable(process->first->tracee, path, sizeof(path));
-    text_init(&title, room, sizeof(room));
+    text_init(&title, buffer, sizeof(buffer));
     text_format(&title,
                 "stacks of %s, process %d (%s):", sim_name(kernel->run->sim, kernel->number),
                 (int)thread_id(process->first), basename(path));
-    put_line(out, 2, span_text(room));
+    put_line(out, 2, span_text(buffer));
     bytes_init(&native.all, out->mem);
     bytes_init(&own.all, out->mem);
     read_native(&native, process); /* before the dump moves the threads */

@@ -65,13 +65,13 @@ void stalls_begin(struct thread *thread)
     const uint64_t time_us =
         stalls_draw_spread(kernel, kernel->stalls.least_us, kernel->stalls.most_us);
     char name[TRACEE_NAME_BYTES];
-    char room[160];
+    char buffer[160];
     struct text text;
 
     thread->state = THREAD_STALLED;
     thread->deadline_ns = kernel->now_ns + time_us * 1000;
     tracee_name(thread->tracee, name);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "thread %d (", thread_id(thread));
     text_quoted(&text, span_text(name));
     if (is_at_lock(thread)) {
@@ -82,7 +82,7 @@ void stalls_begin(struct thread *thread)
         text_format(&text, ") stalls %s %s", thread->has_call ? "before" : "after",
                     calls_name(thread->call.number));
     }
-    guest_thread_stalls(kernel->run, kernel->number, room, time_us);
+    guest_thread_stalls(kernel->run, kernel->number, buffer, time_us);
 }
 
 void stalls_offer(struct thread *thread)

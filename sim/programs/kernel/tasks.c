@@ -8,14 +8,14 @@ static void task_start(struct kernel *kernel, uint32_t number)
 {
     const struct program_task *task = guest_get_task(kernel->run, number);
     const struct tracer_command command = {task->folder, task->path, task->words};
-    char room[TRACER_WHY_MAX];
+    char buffer[TRACER_WHY_MAX];
     struct tracee *tracee;
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     tracee = tracer_add(kernel->tracer, &command, &why);
     if (tracee == NULL) {
-        (void)kernel_fail(kernel, room);
+        (void)kernel_fail(kernel, buffer);
     } else {
         process_begin(kernel, tracee, task->path, number)->in_ended = true;
     }

@@ -433,14 +433,14 @@ static void volume_rename_content(struct kernel *kernel, const struct node *old,
 
     for (struct list *at = nodes->next; at != nodes; at = at->next) {
         struct node *inner = LIST_ITEM(at, struct node, link);
-        char room[NAME_BYTES];
+        char buffer[NAME_BYTES];
         struct text text;
 
         if (node_is_within(inner, old)) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "%s%s", name, inner->name + strlen(old->name));
             ENSURE(!text.cut);
-            memcpy(inner->name, room, text.len + 1);
+            memcpy(inner->name, buffer, text.len + 1);
         }
     }
 }

@@ -18,12 +18,12 @@ static const struct scn_line *acting_line(const struct run *run)
 void action_reject(struct run *run, const struct guest_call *call, enum guest_fate fate,
                    const char *why)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s %s", run_process_name(run, call->process), why);
-    run_noop_text(run, acting_line(run), "not-applicable", room);
+    run_noop_text(run, acting_line(run), "not-applicable", buffer);
     run_op_settle(run, call->op, fate);
 }
 
@@ -32,15 +32,15 @@ const struct program_command *action_entry(struct run *run, const struct guest_c
 {
     const struct program_command *command = actions_of_server(
         guest_programs(run->face), kind, span_text(run_process_name(run, call->process)));
-    char room[80];
+    char buffer[80];
     struct text why;
 
     if (command != NULL && sim_is_program(run->sim, call->process)) {
         return command;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "is no program with an entry .%s", part_words[kind]);
-    action_reject(run, call, GUEST_OP_FAILED, room);
+    action_reject(run, call, GUEST_OP_FAILED, buffer);
     return NULL;
 }
 
@@ -60,7 +60,7 @@ struct action *action_begin(struct run *run, const struct guest_call *call, cons
                             const struct guest_value *timeout)
 {
     struct action *action = run_get(run, sizeof(*action));
-    char room[120];
+    char buffer[120];
     char value_room[80];
     struct text text;
 
@@ -84,28 +84,28 @@ struct action *action_begin(struct run *run, const struct guest_call *call, cons
     if (action->line->action->verb->run == operator_run_do) {
         run_put_value(&text, "args", span_text(name));
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     put_action(run, action, &text);
-    run_tell_fault(run, lane_of(run, action), RUN_CODE_FAULT, value_room, span_text(room));
+    run_tell_fault(run, lane_of(run, action), RUN_CODE_FAULT, value_room, span_text(buffer));
     return action;
 }
 
 void action_say(struct run *run, const struct action *action, const char *words)
 {
-    char room[360];
+    char buffer[360];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_span(&text, action->op->label);
     text_str(&text, text.len > 0 ? ": " : "");
     put_action(run, action, &text);
     text_format(&text, ": %s", words);
-    guest_say(run->face, GUEST_SAY_CLIENT, lane_of(run, action), span_text(room));
+    guest_say(run->face, GUEST_SAY_CLIENT, lane_of(run, action), span_text(buffer));
 }
 
 void action_end(struct run *run, struct action *action, enum guest_fate fate)
 {
-    char room[240];
+    char buffer[240];
     struct text text;
 
     run_op_settle(run, action->op, fate);
@@ -115,9 +115,9 @@ void action_end(struct run *run, struct action *action, enum guest_fate fate)
     }
     run_note_acted(run);
     run_disturb(run);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     run_op_put_outcome(action->op, span_text(action->result), &text);
-    action_say(run, action, room);
+    action_say(run, action, buffer);
 }
 
 enum guest_truth actions_ask_done(struct guest_run *run, const struct guest_value *values,
@@ -154,13 +154,13 @@ static bool judges_outcome(const struct scenario *scenario, const struct scn_lin
 
 static void report_failure(struct run *run, const struct action *action)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "its action has not succeeded (%s); add `optional` if that is intended",
                 action->result[0] != 0 ? action->result : "the run ended first");
-    run_noop_text(run, action->line, "never-succeeded", room);
+    run_noop_text(run, action->line, "never-succeeded", buffer);
 }
 
 void actions_finish(struct guest_run *face)

@@ -70,17 +70,17 @@ struct assertions *run_assertions(struct run *run)
 
 static void put_string(const struct json_value *object, const char *name, struct text *text)
 {
-    char room[MESSAGE_BYTES];
+    char buffer[MESSAGE_BYTES];
     struct text shown;
     struct mem_heap heap;
     struct bytes plain;
 
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&plain, &heap.mem);
-    text_init(&shown, room, sizeof(room));
+    text_init(&shown, buffer, sizeof(buffer));
     (void)json_unescape(json_member(object, name).text, &plain);
     run_put_printable(bytes_span(&plain), &shown);
-    text_str(text, room);
+    text_str(text, buffer);
     bytes_drop(&plain);
 }
 
@@ -109,7 +109,7 @@ static void report(struct run *run, uint32_t process, const struct json_value *a
 {
     const struct json_value details = json_member(assertion, "details");
     const bool first = !sim_get_finding(run->sim, &(struct sim_finding){0});
-    char room[RUN_STORY_TEXT_BYTES];
+    char buffer[RUN_STORY_TEXT_BYTES];
     struct text text;
 
     if (first && details.kind == JSON_MAP && text_trim(details.text).len > 0) {
@@ -118,11 +118,11 @@ static void report(struct run *run, uint32_t process, const struct json_value *a
         run_put_printable(details.text, &text);
         text_char(&text, '}');
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s has violated ", run_process_name(run, process));
     put_name(assertion, &text);
     put_location(assertion, &text);
-    guest_fail_by(run->face, OUTPUT_ASSERTION_CHECK, process, "", span_text(room));
+    guest_fail_by(run->face, OUTPUT_ASSERTION_CHECK, process, "", span_text(buffer));
     if (first) { /* the message is a constant, so its numbers are a part of its identity */
         text_init(&text, output_of(run)->cause, sizeof(output_of(run)->cause));
         put_name(assertion, &text);
@@ -141,16 +141,16 @@ static void take_assertion(struct run *run, uint32_t process, const struct json_
                          hash_bytes(json_member(assertion, "message").text, 0)),
         .hit = hit,
         .awaited = span_is(type, "sometimes") ? !(hit && holds) : wanted && !hit};
-    char room[RUN_STORY_TEXT_BYTES];
+    char buffer[RUN_STORY_TEXT_BYTES];
     struct text text;
 
     if (run_assertions(run) == NULL) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     put_name(assertion, &text);
     put_location(assertion, &text);
-    assertions_add(output_of(run)->assertions, one, room);
+    assertions_add(output_of(run)->assertions, one, buffer);
     if (!hit) {
         return;
     }

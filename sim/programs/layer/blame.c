@@ -201,7 +201,7 @@ static void tell_cause(const struct run *run, const struct run_found *found,
 {
     const struct scenario *scenario = run->scenario;
     const uint32_t number = cited_by(run, found).lines[0];
-    char room[RUN_STORY_TEXT_BYTES];
+    char buffer[RUN_STORY_TEXT_BYTES];
     struct text message;
 
     if (output_of(run)->has_culprit) {
@@ -212,22 +212,22 @@ static void tell_cause(const struct run *run, const struct run_found *found,
     } else if (number != 0 &&
                scenario->guest->conditions[scenario->lines[found->line - 1].condition.index].ask ==
                    output_ask_printed) {
-        text_init(&message, room, sizeof(room));
+        text_init(&message, buffer, sizeof(buffer));
         symptom_put_message(output_of(run)->entries[number - 1].text, &message);
-        run_put_cause(room, story->cause);
+        run_put_cause(buffer, story->cause);
     }
 }
 
 /* The new part must fit, since it is what tells two titles apart. */
 static void extend_cause(struct run_story *story, const char *part)
 {
-    char room[RUN_STORY_CAUSE_BYTES];
+    char buffer[RUN_STORY_CAUSE_BYTES];
     struct text text;
 
-    text_init(&text, room, sizeof(room) - strlen(part) - strlen("; "));
+    text_init(&text, buffer, sizeof(buffer) - strlen(part) - strlen("; "));
     run_put_printable(span_text(story->cause), &text);
     text_init(&text, story->cause, sizeof(story->cause));
-    text_format(&text, "%s%s%s", room, room[0] == 0 || part[0] == 0 ? "" : "; ", part);
+    text_format(&text, "%s%s%s", buffer, buffer[0] == 0 || part[0] == 0 ? "" : "; ", part);
 }
 
 static struct output_repeat repeat_of(const struct run *run, const struct run_found *found)
@@ -300,13 +300,13 @@ void guest_explain_outage(struct guest_run *run, const struct guest_outage *outa
 
 void run_put_cause(const char *words, char cause[RUN_STORY_CAUSE_BYTES])
 {
-    char room[RUN_STORY_TEXT_BYTES];
+    char buffer[RUN_STORY_TEXT_BYTES];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     symptom_put_without_numbers(span_text(words), &text);
     text_init(&text, cause, RUN_STORY_CAUSE_BYTES);
-    run_put_printable(span_text(room), &text);
+    run_put_printable(span_text(buffer), &text);
 }
 
 void guest_fail_by(struct guest_run *run, const char *check, uint32_t process, const char *cause,

@@ -203,15 +203,15 @@ static bool has_decided(const struct run *run, uint32_t server, uint64_t since_u
 
 static void refuse_without_pattern(struct run *run)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why,
                 "line %u: `decided` needs a line that says how a decision is printed, such as: "
                 "always expect agree \"height={key} hash={value}\"",
                 run->acting);
-    sim_misuse(run->sim, SIM_NONE, MISUSE_SCENARIO, span_make(room, why.len));
+    sim_misuse(run->sim, SIM_NONE, MISUSE_SCENARIO, span_make(buffer, why.len));
 }
 
 enum guest_truth output_ask_decided(struct guest_run *run, const struct guest_value *values,

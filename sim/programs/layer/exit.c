@@ -36,10 +36,10 @@ static void put_how(const struct end *end, struct text *text)
 
 static void fail(struct run *run, const struct end *end, const char *verb, const char *advice)
 {
-    char room[sizeof(((struct sim_finding *)NULL)->why)];
+    char buffer[sizeof(((struct sim_finding *)NULL)->why)];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s%s %s with ", end->whole ? "" : "a process of ",
                 run_process_name(run, end->process), verb);
     put_how(end, &why);
@@ -53,28 +53,28 @@ static void fail(struct run *run, const struct end *end, const char *verb, const
                                    : exits_of(run)->lives[end->process].now.frame;
     }
     guest_fail_by(run->face, OUTPUT_EXIT_CHECK, end->process,
-                  end->error.words[0] != 0 ? end->error.words : end->how, span_text(room));
+                  end->error.words[0] != 0 ? end->error.words : end->how, span_text(buffer));
 }
 
 static void warn(struct run *run, const struct end *end, const char *what)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s %s ", run_process_name(run, end->process), what);
     put_how(end, &why);
-    guest_warn(run->face, RUN_EXITED, span_text(room));
+    guest_warn(run->face, RUN_EXITED, span_text(buffer));
 }
 
 static void note_death(struct run *run, const struct end *end)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text how;
 
-    text_init(&how, room, sizeof(room));
+    text_init(&how, buffer, sizeof(buffer));
     put_how(end, &how);
-    run_note_death(run, end->process, span_text(room));
+    run_note_death(run, end->process, span_text(buffer));
 }
 
 /* ---- the rows ---- */
@@ -164,15 +164,15 @@ static bool is_failed_start(struct run *run, const struct end *end)
 
 static void report_failed_starts(struct run *run, const struct end *end, bool early)
 {
-    char room[140];
+    char buffer[140];
     struct text verb;
 
-    text_init(&verb, room, sizeof(room));
+    text_init(&verb, buffer, sizeof(buffer));
     text_format(&verb, "%s within the recovery time; it first failed at ",
                 early ? "has not come up" : "is not back");
     run_put_seconds(exits_of(run)->lives[end->process].failure.at_us, &verb);
     text_str(&verb, ", and its last start has ended");
-    fail(run, end, room, "");
+    fail(run, end, buffer, "");
 }
 
 static void try_again(struct run *run, const struct end *end)
@@ -317,7 +317,7 @@ static const struct {
 
 static void judge(struct run *run, struct end *end, struct span symptom)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
     uint32_t row = 0;
 
@@ -338,11 +338,11 @@ static void judge(struct run *run, struct end *end, struct span symptom)
     }
     exits_of(run)->lives[end->process].error_line =
         end->crash == CRASH_MEMORY ? 0 : end->error.cited.lines[end->error.cited.lines[0] == 0];
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, end->whole ? "halts: " : "one of its processes fails: ");
     put_how(end, &text);
     run_tell_fault(run, end->process, end->whole ? RUN_CODE_HALT : RUN_CODE_OUTPUT, NULL,
-                   span_text(room));
+                   span_text(buffer));
     while (!rule[row].fits(run, end)) {
         row++;
     }

@@ -136,19 +136,19 @@ bool output_matches(struct span line, struct span pattern)
 /* Ends the run without a verdict if the pattern lacks the placeholder. */
 static bool needs(struct run *run, struct span pattern, const char *placeholder)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct span rest;
     struct text why;
 
     if (run_line_contains(pattern, span_text(placeholder), &rest)) {
         return true;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "line %u: the pattern needs %s where the program prints that word: \"",
                 run->acting, placeholder);
     text_quoted(&why, pattern);
     text_char(&why, '"');
-    sim_misuse(run->sim, SIM_NONE, MISUSE_SCENARIO, span_make(room, why.len));
+    sim_misuse(run->sim, SIM_NONE, MISUSE_SCENARIO, span_make(buffer, why.len));
     return false;
 }
 
@@ -185,12 +185,12 @@ static struct output_id *id_of(struct run *run, struct output_reader *reader,
 
 static void put_word(struct span word, struct text *why)
 {
-    char room[SHOWN_BYTES];
+    char buffer[SHOWN_BYTES];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     run_put_printable(word, &text);
-    text_str(why, room);
+    text_str(why, buffer);
 }
 
 /* " by c1 at 1250ms" */

@@ -134,17 +134,17 @@ uint32_t jobs_part_of(const struct run *run, uint32_t process)
 bool jobs_review(struct run *run, const struct scn_line *line, uint32_t process)
 {
     const char *omission = sim_is_program(run->sim, process) ? find_omission(run, process) : NULL;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     if (omission == NULL) {
         return false;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why,
                 "the program of %s never %s; check its command, or use `sim run --trace messages` "
                 "to see its output",
                 run_process_name(run, process), omission);
-    run_noop_part(run, line, jobs_part_of(run, process), "program-idle", room);
+    run_noop_part(run, line, jobs_part_of(run, process), "program-idle", buffer);
     return true;
 }

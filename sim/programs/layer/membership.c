@@ -132,19 +132,19 @@ static bool is_overdue(const struct run *run, const struct member *member)
 static void give_up(struct run *run, struct member *member)
 {
     struct action *join = member->join;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s has not joined within the recovery time, because its .%s still fails: %s",
                 run_process_name(run, join->target), member->standing == JOINING ? "join" : "leave",
                 join->result);
     /* A cluster may refuse a removal, and the server is still a member then. */
     if (guest_has_watchdog(run->face) && member->standing == JOINING) {
         guest_fail_by(run->face, OUTPUT_HANG_CHECK, join->target, "a server cannot join",
-                      span_text(room));
+                      span_text(buffer));
     } else {
-        run_warn(run, join->line, "not-joined", room);
+        run_warn(run, join->line, "not-joined", buffer);
     }
     member->join = NULL;
     action_end(run, join, GUEST_OP_FAILED);

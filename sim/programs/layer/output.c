@@ -57,19 +57,19 @@ static void tell_line(struct run *run, uint32_t process, struct span line, bool 
     size_t size = run->options.trace == SIM_TRACE_FULL ? 4 * line.len + SHOWN_BYTES : SHOWN_BYTES;
     struct mem_heap heap;
     struct text text;
-    char *room;
+    char *buffer;
 
     *shown = line;
     mem_heap_init(&heap, UINT64_MAX);
-    room = mem_get(&heap.mem, size);
-    if (room != NULL) {
-        text_init(&text, room, size);
+    buffer = mem_get(&heap.mem, size);
+    if (buffer != NULL) {
+        text_init(&text, buffer, size);
         text_str(&text, "prints: ");
         run_put_printable(line, &text);
         guest_say_line(run->face,
                        &(struct guest_line){detail ? GUEST_SAY_DETAIL : GUEST_SAY_CLIENT, process,
-                                            RUN_CODE_OUTPUT, NULL, span_make(room, text.len)});
-        mem_put(&heap.mem, room, size);
+                                            RUN_CODE_OUTPUT, NULL, span_make(buffer, text.len)});
+        mem_put(&heap.mem, buffer, size);
     }
 }
 
@@ -535,7 +535,7 @@ static void warn_few(struct run *run, const struct scn_line *line,
 {
     const struct guest_condition *condition =
         &run->scenario->guest->conditions[line->condition.index];
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     if (condition->ask == output_ask_agree && reader->compared == 0) {
@@ -544,11 +544,11 @@ static void warn_few(struct run *run, const struct scn_line *line,
         leave_open(run, line, "no-subject",
                    "only one number was printed, so it could not decrease");
     } else if (reader->partly.len > 0) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_str(&why, "only the first digits of a number were compared; print it in decimal "
                        "without separators, or after 0x: ");
         text_quoted(&why, reader->partly);
-        run_warn(run, line, "partly-read", room);
+        run_warn(run, line, "partly-read", buffer);
     }
 }
 
@@ -556,26 +556,26 @@ void run_output_skip_unseen(struct run *run, struct run_verdict *verdict)
 {
     const struct scn_condition *condition = &verdict->line->condition;
     const struct output_reader *reader;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
     uint32_t process;
 
     if (verdict->mark != RUN_HELD || !run_output_is_lasting(run->scenario, condition)) {
         return;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     output_of(run)->asked = NULL;
     (void)run_ask(run, verdict->line, &process, &why);
     reader = output_of(run)->asked;
     if (reader != NULL && reader->seen) {
         warn_few(run, verdict->line, reader);
     } else if (reader != NULL) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_str(&why, "no program has printed a line that contains \"");
         text_quoted(&why, reader->begin);
         text_char(&why, '"');
         verdict->mark = RUN_SKIPPED;
-        leave_open(run, verdict->line, "not-printed", room);
+        leave_open(run, verdict->line, "not-printed", buffer);
     }
 }
 

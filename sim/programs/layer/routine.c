@@ -18,12 +18,12 @@ static bool is_logged(const struct output_entry *entry)
 
 static uint64_t shape_of(struct span line)
 {
-    char room[RUN_STORY_TEXT_BYTES];
+    char buffer[RUN_STORY_TEXT_BYTES];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     symptom_put_shape(line, &text);
-    return hash_bytes(span_text(room), 0);
+    return hash_bytes(span_text(buffer), 0);
 }
 
 /* Only a life that has lasted until the first fault is known to be healthy. */

@@ -99,7 +99,7 @@ static void put_name_before_cause(struct run_output *output, struct span name)
 
 void task_report(struct run *run, const struct task *task, const char *check, struct span name)
 {
-    char room[sizeof(((struct sim_finding *)NULL)->why)];
+    char buffer[sizeof(((struct sim_finding *)NULL)->why)];
     char how[60];
     struct output_error error = {0};
     struct text text;
@@ -111,7 +111,7 @@ void task_report(struct run *run, const struct task *task, const char *check, st
                       task->crash != CRASH_NONE, &error);
     text_init(&text, how, sizeof(how));
     programs_put_end(task->code, &text);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%.*s has failed on %s with %s", (int)name.len, (const char *)name.at,
                 run_process_name(run, task->host), how);
     if (error.words[0] != 0) {
@@ -123,7 +123,7 @@ void task_report(struct run *run, const struct task *task, const char *check, st
         exits_of(run)->frame = exits_of(run)->lives[task->host].now.frame;
     }
     guest_fail_by(run->face, check, task->host, error.words[0] != 0 ? error.words : how,
-                  span_text(room));
+                  span_text(buffer));
     put_name_before_cause(output_of(run), name);
 }
 

@@ -44,17 +44,17 @@ static void list_uses(struct run *run, uint32_t process)
         const struct sim_unsupported *use = &refusals_of(run, process)->all[i];
         const char *name = programs_feature_name(use->what);
         const char *quote = strchr(name, ' ') == NULL ? "" : "'";
-        char room[RUN_NOOP_WHY_MAX];
+        char buffer[RUN_NOOP_WHY_MAX];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         if (!use->harmless && !is_listed_earlier(run, process, use->what)) {
             put_use(run, process, use, &text);
             text_format(&text, ", or add --accept-unsupported %s%s%s", quote, name, quote);
-            guest_warn(run->face, "unsupported", span_make(room, text.len));
+            guest_warn(run->face, "unsupported", span_make(buffer, text.len));
         } else if (use->harmless && run->face->telling) {
             text_format(&text, "has probed in vain for %s; %s", use->what, use->harmless);
-            guest_say(run->face, GUEST_SAY_DETAIL, process, span_make(room, text.len));
+            guest_say(run->face, GUEST_SAY_DETAIL, process, span_make(buffer, text.len));
         }
     }
 }

@@ -238,16 +238,16 @@ enum guest_truth guest_ask_recovered(struct guest_run *run, const struct guest_v
 
 static void report_closed_port(struct run *run, uint32_t process)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s runs, but does not listen on port %u again after ",
                 run_process_name(run, process), run_missing_port(run, process));
     scenario_print_time(&why, (int64_t)exits_of(run)->recovery_us);
     text_str(&why, " without faults");
     guest_fail_by(run->face, OUTPUT_HANG_CHECK, process, "a server does not listen",
-                  span_text(room));
+                  span_text(buffer));
 }
 
 /* No client may ever ask a server, so one that has run for the recovery time has served too. */
@@ -368,13 +368,13 @@ static bool is_unwatched(const struct run *run, uint32_t process)
 void run_watchdog_review(struct run *run, uint32_t process)
 {
     const char *name = run_process_name(run, process);
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     if (!is_unwatched(run, process)) {
         return;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why,
                 "the check " OUTPUT_HANG_CHECK " could not judge %s, which %s; add `optional` if "
                 "that is intended",
@@ -387,7 +387,7 @@ void run_watchdog_review(struct run *run, uint32_t process)
 
         if (line->condition.kind == SCN_IF_CHECKS &&
             (line->condition.checks >> run_find_check(run, OUTPUT_HANG_CHECK) & 1) != 0) {
-            run_noop_part(run, line, jobs_part_of(run, process), "not-judged", room);
+            run_noop_part(run, line, jobs_part_of(run, process), "not-judged", buffer);
         }
     }
 }

@@ -44,12 +44,12 @@ bool tracee_write(const struct tracee *tracee, uint64_t at, const void *from, si
 }
 
 /* The next page may not be mapped. */
-bool tracee_read_string(const struct tracee *tracee, uint64_t at, char *to, size_t room)
+bool tracee_read_string(const struct tracee *tracee, uint64_t at, char *to, size_t capacity)
 {
-    for (size_t len = 0; len < room;) {
+    for (size_t len = 0; len < capacity;) {
         size_t part = TRACER_PAGE - (at + len) % TRACER_PAGE;
 
-        part = part < room - len ? part : room - len;
+        part = part < capacity - len ? part : capacity - len;
         if (!tracee_read(tracee, at + len, to + len, part)) {
             return false;
         }
@@ -73,7 +73,7 @@ bool tracee_stat(const struct tracee *tracee, int descriptor, struct stat *statu
     return stat(link, status) == 0;
 }
 
-bool tracee_read_link(const struct tracee *tracee, const char *name, char *to, size_t room)
+bool tracee_read_link(const struct tracee *tracee, const char *name, char *to, size_t capacity)
 {
     char link[64];
     struct text text;
@@ -81,19 +81,19 @@ bool tracee_read_link(const struct tracee *tracee, const char *name, char *to, s
 
     text_init(&text, link, sizeof(link));
     text_format(&text, "/proc/%d/%s", (int)tracee->tid, name);
-    len = readlink(link, to, room - 1);
+    len = readlink(link, to, capacity - 1);
     to[len < 0 ? 0 : len] = 0;
     return len > 0;
 }
 
-bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_t room)
+bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_t capacity)
 {
     char name[16];
     struct text text;
 
     text_init(&text, name, sizeof(name));
     text_format(&text, "fd/%d", descriptor);
-    return tracee_read_link(tracee, descriptor == AT_FDCWD ? "cwd" : name, to, room);
+    return tracee_read_link(tracee, descriptor == AT_FDCWD ? "cwd" : name, to, capacity);
 }
 
 int tracee_borrow(const struct tracee *tracee, int descriptor)

@@ -54,20 +54,20 @@ static int open_proc(const struct tracee *tracee, const char *name)
     return open(path, O_RDONLY | O_CLOEXEC);
 }
 
-void tracee_executable(const struct tracee *tracee, char *to, size_t room)
+void tracee_executable(const struct tracee *tracee, char *to, size_t capacity)
 {
     char path[64];
     ssize_t len;
 
     snprintf(path, sizeof(path), "/proc/%d/exe", tracee->tid);
-    len = readlink(path, to, room - 1);
+    len = readlink(path, to, capacity - 1);
     to[len < 0 ? 0 : len] = 0;
 }
 
-size_t tracee_read_proc(const struct tracee *tracee, const char *name, char *to, size_t room)
+size_t tracee_read_proc(const struct tracee *tracee, const char *name, char *to, size_t capacity)
 {
     const int file = open_proc(tracee, name);
-    const ssize_t len = file < 0 ? 0 : read(file, to, room);
+    const ssize_t len = file < 0 ? 0 : read(file, to, capacity);
 
     if (file >= 0) {
         close(file);
@@ -177,9 +177,9 @@ static bool list_regions(struct core *core)
     FILE *maps = file < 0 ? NULL : fdopen(file, "r");
     struct region region = {0};
     char *line = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
 
-    while (maps != NULL && getline(&line, &room, maps) > 0) {
+    while (maps != NULL && getline(&line, &capacity, maps) > 0) {
         if (line[strspn(line, "0123456789abcdef")] == '-') {
             region = region_of(core, line);
         } else if (strncmp(line, "Anonymous:", 10) == 0) {

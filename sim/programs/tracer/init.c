@@ -25,15 +25,15 @@
 
 static _Noreturn void give_up(const char *what)
 {
-    char room[TRACER_WHY_MAX];
+    char buffer[TRACER_WHY_MAX];
     struct text text;
     int error = errno;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_quoted(&text, span_text(what)); /* it may be a path of the user */
     text_format(&text, ": %s%s", strerror(error),
                 error == EPERM || error == EACCES ? TRACER_REMEDY : "");
-    _exit(write(CHANNEL, room, text.len) < 0 ? 2 : 1);
+    _exit(write(CHANNEL, buffer, text.len) < 0 ? 2 : 1);
 }
 
 static bool write_to(const char *path, struct span bytes)
@@ -45,12 +45,12 @@ static bool write_to(const char *path, struct span bytes)
 
 static bool map_identity(const char *path, unsigned id)
 {
-    char room[40];
+    char buffer[40];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%u %u 1\n", id, id);
-    return write_to(path, span_make(room, text.len));
+    return write_to(path, span_make(buffer, text.len));
 }
 
 static void set_limit(int resource, rlim_t value)
@@ -105,7 +105,7 @@ static bool is_executable(const char *path)
 }
 
 static const char *find_command(const struct tracer_launch *launch, const char *name,
-                                char room[PATH_MAX])
+                                char buffer[PATH_MAX])
 {
     const char *folders = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -119,10 +119,10 @@ static const char *find_command(const struct tracer_launch *launch, const char *
         struct text path;
 
         len = strcspn(folders, ":");
-        text_init(&path, room, PATH_MAX);
+        text_init(&path, buffer, PATH_MAX);
         text_format(&path, "%.*s/%s", (int)len, folders, name);
-        if (is_executable(room)) {
-            return room;
+        if (is_executable(buffer)) {
+            return buffer;
         }
     }
     errno = ENOENT;
@@ -133,7 +133,7 @@ static _Noreturn void run_command(const struct tracer_launch *launch,
                                   const struct tracer_command *command)
 {
     const char *folder = launch->root != NULL ? launch->root->directory : command->folder;
-    char room[PATH_MAX];
+    char buffer[PATH_MAX];
     const char *path;
     const char *failed;
     sigset_t none;
@@ -151,7 +151,7 @@ static _Noreturn void run_command(const struct tracer_launch *launch,
     if (launch->root != NULL && !root_become_user(launch->root)) {
         give_up("changing its user, which needs that id in the user namespace");
     }
-    path = find_command(launch, command->path, room);
+    path = find_command(launch, command->path, buffer);
     if (path == NULL) {
         give_up(command->path);
     }

@@ -208,13 +208,13 @@ static bool replace(const char *path, const char *own, struct span bytes)
            mounts_add(own, path, NULL, MS_BIND, NULL);
 }
 
-static const char *own_path(const char *path, char room[80])
+static const char *own_path(const char *path, char buffer[80])
 {
     struct text text;
 
-    text_init(&text, room, 80);
+    text_init(&text, buffer, 80);
     text_format(&text, TRACER_OWN_FOLDER "%s", strrchr(path, '/'));
-    return room;
+    return buffer;
 }
 
 /* Unlike mount, move_mount covers a symbolic link itself. If the host lacks one of these files, its
@@ -222,8 +222,8 @@ static const char *own_path(const char *path, char room[80])
 static void replace_settings(void)
 {
     for (uint32_t i = 0; i < ARRAY_COUNT(settings); i++) {
-        char room[80];
-        const struct tracer_file own = {.path = own_path(settings[i].path, room),
+        char buffer[80];
+        const struct tracer_file own = {.path = own_path(settings[i].path, buffer),
                                         .bytes = span_text(settings[i].text),
                                         .mode = settings[i].mode};
         const int tree = mounts_make_file(&own)

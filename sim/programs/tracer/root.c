@@ -70,13 +70,13 @@ static int clone_mount(const char *path, unsigned flags)
 
 /* "/sys/3/0upper": a folder or file of the nth mount of this host, where the root is the first. */
 static const char *own_path(const struct tracer_root *root, uint32_t nth, const char *name,
-                            char room[STORE_PATH])
+                            char buffer[STORE_PATH])
 {
     struct text text;
 
-    text_init(&text, room, STORE_PATH);
+    text_init(&text, buffer, STORE_PATH);
     text_format(&text, STORE "/%u/%u%s", root->number, nth, name);
-    return room;
+    return buffer;
 }
 
 static bool take_status(const char *path, const struct stat *like)
@@ -93,7 +93,7 @@ static bool mount_overlay(const struct tracer_root *root, uint32_t nth, const ch
 {
     char upper[STORE_PATH];
     char work[STORE_PATH];
-    char room[3 * STORE_PATH];
+    char buffer[3 * STORE_PATH];
     struct text options;
     struct stat status;
 
@@ -103,10 +103,10 @@ static bool mount_overlay(const struct tracer_root *root, uint32_t nth, const ch
         (mkdir(own_path(root, nth, "upper", upper), 0) == 0 && !take_status(upper, &status))) {
         return false;
     }
-    text_init(&options, room, sizeof(room));
+    text_init(&options, buffer, sizeof(buffer));
     text_format(&options, "lowerdir=.,upperdir=%s,workdir=%s,index=off,xino=off%s", upper, work,
                 setxattr(place, "trusted.probe", "", 0, 0) == 0 ? "" : ",userxattr");
-    return mounts_add("overlay", place, "overlay", MS_NODEV, room);
+    return mounts_add("overlay", place, "overlay", MS_NODEV, buffer);
 }
 
 static bool copy_once(const char *source, const char *copy, const struct stat *status)
@@ -140,12 +140,12 @@ static int prepare_copy(const struct tracer_root *root, uint32_t nth, const char
 /* Its mode is 0 until the first host has mounted it. */
 static int prepare_share(const char *volume)
 {
-    char room[STORE_PATH];
+    char buffer[STORE_PATH];
     struct text path;
 
-    text_init(&path, room, sizeof(room));
+    text_init(&path, buffer, sizeof(buffer));
     text_format(&path, STORE "/shared-%s", volume);
-    return mkdir(room, 0) == 0 || errno == EEXIST ? clone_mount(room, 0) : -1;
+    return mkdir(buffer, 0) == 0 || errno == EEXIST ? clone_mount(buffer, 0) : -1;
 }
 
 /* ---- inside the root ---- */

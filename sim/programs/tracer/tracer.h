@@ -152,9 +152,9 @@ struct tracee_ids {
 };
 struct tracee_ids tracee_get_ids(const struct tracee *tracee);
 /* Copy the start of one of its real files in /proc, and return that length. */
-size_t tracee_read_proc(const struct tracee *tracee, const char *name, char *to, size_t room);
+size_t tracee_read_proc(const struct tracee *tracee, const char *name, char *to, size_t capacity);
 /* The same for a link. False if there is none. */
-bool tracee_read_link(const struct tracee *tracee, const char *name, char *to, size_t room);
+bool tracee_read_link(const struct tracee *tracee, const char *name, char *to, size_t capacity);
 #define TRACEE_NAME_BYTES 17u
 void tracee_name(const struct tracee *tracee, char name[TRACEE_NAME_BYTES]);
 /* The number of its process for the simulator. */
@@ -182,10 +182,10 @@ bool tracee_gather(const struct tracee *tracee, const struct iovec *parts, size_
                    size_t len);
 bool tracee_scatter(const struct tracee *tracee, const struct iovec *parts, size_t count,
                     const void *from, size_t len);
-/* A string of fewer than `room` bytes. */
-bool tracee_read_string(const struct tracee *tracee, uint64_t at, char *to, size_t room);
+/* A string of fewer than `capacity` bytes. */
+bool tracee_read_string(const struct tracee *tracee, uint64_t at, char *to, size_t capacity);
 /* The path of a descriptor, or of the working directory for AT_FDCWD. False if it is not open. */
-bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_t room);
+bool tracee_path_of(const struct tracee *tracee, int descriptor, char *to, size_t capacity);
 /* The status of the file behind a descriptor. False if it is not open. */
 bool tracee_stat(const struct tracee *tracee, int descriptor, struct stat *status);
 /* A descriptor of this process for the same open file; -1 on failure. */

@@ -55,12 +55,12 @@ bool tracee_find_file(const struct tracee *tracee, uint64_t at, struct text *pat
     const char *name = NULL;
     uint64_t inode = 0;
     char *line = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
 
     if (maps == NULL) {
         return false;
     }
-    while (mapping.end <= at && getline(&line, &room, maps) > 0) {
+    while (mapping.end <= at && getline(&line, &capacity, maps) > 0) {
         (void)mapping_parse(line, &mapping);
         *start = mapping.inode != inode ? mapping.start : *start;
         inode = mapping.inode;
@@ -79,12 +79,12 @@ uint64_t tracee_next_code(const struct tracee *tracee, uint64_t after)
     FILE *maps = open_maps(tracee);
     uint64_t start = 0;
     char *line = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
 
     if (maps == NULL) {
         return 0;
     }
-    while (start <= after && getline(&line, &room, maps) > 0) {
+    while (start <= after && getline(&line, &capacity, maps) > 0) {
         start = line[strcspn(line, " ") + 3] == 'x' ? strtoull(line, NULL, 16) : 0;
     }
     free(line);
@@ -97,14 +97,14 @@ bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end
 {
     FILE *maps = from < end ? open_maps(tracee) : NULL;
     char *line = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
     bool found = false;
 
     if (maps == NULL) {
         return false;
     }
     mapping->start = 0;
-    while (!found && mapping->start < end && getline(&line, &room, maps) > 0) {
+    while (!found && mapping->start < end && getline(&line, &capacity, maps) > 0) {
         found = mapping_parse(line, mapping) && mapping->end > from && mapping->start < end;
     }
     if (found && mapping->start < from) {
@@ -123,12 +123,12 @@ struct tracee_mapping tracee_find_vdso(const struct tracee *tracee)
     struct tracee_mapping whole = {0};
     struct tracee_mapping mapping;
     char *line = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
 
     if (maps == NULL) {
         return whole;
     }
-    while (getline(&line, &room, maps) > 0) {
+    while (getline(&line, &capacity, maps) > 0) {
         (void)mapping_parse(line, &mapping);
         if (mapping.inode == 0 &&
             (strstr(line, "[vvar") != NULL || strstr(line, "[vdso]") != NULL) &&
@@ -148,12 +148,12 @@ uint64_t tracee_find_gap(const struct tracee *tracee, uint64_t len)
     struct tracee_mapping mapping = {0};
     uint64_t found = 0;
     char *line = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
 
     if (maps == NULL) {
         return 0;
     }
-    while (getline(&line, &room, maps) > 0) {
+    while (getline(&line, &capacity, maps) > 0) {
         const uint64_t free_at = mapping.end;
 
         (void)mapping_parse(line, &mapping);

@@ -18,10 +18,10 @@ void plot_put_u64(struct plot *plot, uint64_t value)
 /* Thousandths as a decimal. */
 void plot_put_milli(struct plot *plot, int64_t milli)
 {
-    char room[32];
+    char buffer[32];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (milli < 0) {
         text_char(&text, '-');
         milli = -milli;
@@ -29,19 +29,19 @@ void plot_put_milli(struct plot *plot, int64_t milli)
     text_i64(&text, milli / 1000);
     text_char(&text, '.');
     text_padded(&text, milli % 1000, 3);
-    plot_put(plot, room);
+    plot_put(plot, buffer);
 }
 
 void plot_put_seconds(struct plot *plot, uint64_t us)
 {
-    char room[40];
+    char buffer[40];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_u64(&text, us / 1000000);
     text_char(&text, '.');
     text_padded(&text, (int64_t)(us % 1000000), 6);
-    plot_put(plot, room);
+    plot_put(plot, buffer);
 }
 
 /* Inside double quotes gnuplot runs `COMMAND` in a shell, and it can expand @NAME as a macro. It
@@ -204,10 +204,10 @@ static void put_part(struct plot *plot)
 static void put_title(struct plot *plot)
 {
     const struct scenario *scenario = run_scenario(plot->run);
-    char room[125]; /* as wide as the picture */
+    char buffer[125]; /* as wide as the picture */
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (plot->found.check != NULL) {
         put_found(&plot->found, &text);
     } else {

@@ -64,7 +64,7 @@ static void conflict_put_op(struct conflict *it, uint32_t lane)
         op->outcome == HISTORY_UNKNOWN ? plot->to_us : conflict_place(it, op->completed);
     bool left = from_us < plot->to_us / 2;
     int64_t y = plot_lane(plot, lane);
-    char room[HISTORY_WORDS_BYTES];
+    char buffer[HISTORY_WORDS_BYTES];
     struct text text;
 
     conflict_put_tick(it, op->invoked, op->invoked_line);
@@ -80,9 +80,9 @@ static void conflict_put_op(struct conflict *it, uint32_t lane)
     plot_put(plot, " front fs solid noborder fc rgb '");
     plot_put(plot, plot_fate_colours[conflict_fate(op)]);
     plot_put(plot, "'\nset label \"");
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     history_describe_op(it->history, index, &text);
-    plot_put_text(plot, span_text(room));
+    plot_put_text(plot, span_text(buffer));
     conflict_put_at(plot, "\" at ", left ? from_us : to_us, y + 270);
     plot_put(plot, left ? " left" : " right");
     plot_put(plot,
@@ -97,7 +97,7 @@ void plot_history_script(const struct history_ops *history, const struct history
                           .result = result};
     struct plot *plot = &it.plot;
     uint64_t moment_us = conflict_place(&it, result->event);
-    char room[170]; /* as wide as the picture */
+    char buffer[170]; /* as wide as the picture */
     struct text why;
 
     plot->from_us = EVENT_US / 2;
@@ -106,14 +106,14 @@ void plot_history_script(const struct history_ops *history, const struct history
         plot->used.fates[conflict_fate(&history->ops[result->conflict[i]])] = true;
     }
     plot_canvas(plot, options);
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_str(&why, result->why);
     plot_put(plot, "set label \"Violation in line ");
     plot_put_u64(plot, history->ops[result->op].completed_line);
     plot_put(plot, "\" at");
     plot_put_screen(plot, plot->left_px, 20);
     plot_put(plot, " left font title_font tc rgb '#202020'\nset label \"");
-    plot_put_text(plot, span_text(room));
+    plot_put_text(plot, span_text(buffer));
     plot_put(plot, why.cut ? "...\" at" : "\" at");
     plot_put_screen(plot, plot->left_px, 42);
     plot_put(plot, " left font small_font tc rgb '#707070'\n"

@@ -275,7 +275,7 @@ static void put_conflicts(struct plot *plot)
         const uint64_t at_us = op->to_us == 0 ? op->from_us : op->to_us;
         const uint32_t client = lane_named(plot, op->client);
         const uint32_t server = lane_named(plot, op->server);
-        char room[sizeof(*op)];
+        char buffer[sizeof(*op)];
         struct text words;
         int64_t y;
 
@@ -284,21 +284,21 @@ static void put_conflicts(struct plot *plot)
             continue;
         }
         y = plot_lane(plot, client) + rows[used[client]++];
-        text_init(&words, room, CITED_BYTES);
+        text_init(&words, buffer, CITED_BYTES);
         if (at_us < plot->from_us) {
             text_str(&words, "earlier, at ");
             run_put_seconds(at_us, &words);
             text_str(&words, ": ");
         }
         run_put_printable(span_text(op->words), &words);
-        words.room = sizeof(room);
+        words.room = sizeof(buffer);
         text_format(&words, "%s%s", op->answer[0] == 0 ? "" : ", ", op->answer);
         if (server < plot->lanes && plot_shows(plot, at_us)) {
             put_line(plot, at_us, y, plot_lane(plot, server),
                      "lc rgb '" CITED_COLOUR "' lw 2 front");
             put_point(plot, at_us, server, "pt 7 ps 1.2 lc rgb '" CITED_COLOUR "'");
         }
-        put_label(plot, plot_clip(plot, at_us), y, span_text(room), CITED_COLOUR);
+        put_label(plot, plot_clip(plot, at_us), y, span_text(buffer), CITED_COLOUR);
     }
 }
 
@@ -342,7 +342,7 @@ static void put_cited(struct plot *plot)
 
     for (uint32_t i = 0; story != NULL && i < story->line_count; i++) {
         const struct run_story_line *line = &story->lines[i];
-        char room[CITED_BYTES];
+        char buffer[CITED_BYTES];
         struct text words;
         const uint32_t p = lane_named(plot, line->process);
         int64_t y;
@@ -352,11 +352,11 @@ static void put_cited(struct plot *plot)
         }
         y = plot_lane(plot, p) + (p == previous ? 0 : 300);
         previous = p;
-        text_init(&words, room, sizeof(room));
+        text_init(&words, buffer, sizeof(buffer));
         put_cited_words(line, &words);
         put_line(plot, line->at_us, plot_lane(plot, p) - 150, y + 150,
                  "lc rgb '" CITED_COLOUR "' lw 2 front");
-        put_label(plot, line->at_us, y, span_text(room), CITED_COLOUR);
+        put_label(plot, line->at_us, y, span_text(buffer), CITED_COLOUR);
     }
 }
 

@@ -102,9 +102,9 @@ void plot_txn_script(const struct isolation_history *history, const struct isola
     struct drawing it = {.plot = {.out = out, .height_px = TOP_PX + finding->link_count * row_px},
                          .history = history,
                          .finding = finding};
-    char room[WIDE_BYTES];
+    char buffer[WIDE_BYTES];
 
-    text_init(&it.text, room, sizeof(room));
+    text_init(&it.text, buffer, sizeof(buffer));
     plot_terminal(&it.plot, options);
     isolation_put_title(&it.text, finding);
     put_label(&it, (struct point){LEFT_PX, 24}, "title_font", "#202020");

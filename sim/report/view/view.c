@@ -74,10 +74,10 @@ void view_put(struct view *view, struct view_event event)
 
 static int32_t fields_of(struct view *view, const struct sim_event *event)
 {
-    char room[WORDS_MAX];
+    char buffer[WORDS_MAX];
     struct text fields;
 
-    text_init(&fields, room, sizeof(room));
+    text_init(&fields, buffer, sizeof(buffer));
     view_fields(view->run, event, &fields);
     return put_text(view, span_make(fields.at, fields.len));
 }
@@ -181,10 +181,10 @@ static void on_receive(struct view *view, const struct sim_event *event)
 static void on_disk(struct view *view, const struct sim_event *event)
 {
     const struct effect *effect = event->effect;
-    char room[WORDS_MAX];
+    char buffer[WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     switch (event->at) {
     case SIM_AT_APPEND:
         text_str(&text, "appends ");
@@ -291,7 +291,7 @@ static void on_cut(void *context, uint32_t from, uint32_t to, bool cut)
 static void on_op(void *context, const struct guest_op *op, struct span result)
 {
     struct view *view = context;
-    char room[WORDS_MAX];
+    char buffer[WORDS_MAX];
     struct text text;
 
     if (op->fate != GUEST_OP_OPEN) {
@@ -301,7 +301,7 @@ static void on_op(void *context, const struct guest_op *op, struct span result)
                            .more = {(int32_t)op->tag, (int32_t)op->fate, put_text(view, result)}});
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_span(&text, op->label);
     text_str(&text, op->label.len > 0 ? ": " : "");
     text_span(&text, op->words);

@@ -165,7 +165,7 @@ static void look_at_disk(struct guest_look *look)
     const struct sim *sim = look->view->sim;
     struct file_view file;
     uint64_t stamp = 1;
-    char room[300];
+    char buffer[300];
     struct text name;
     char value_room[64];
     struct text value;
@@ -180,7 +180,7 @@ static void look_at_disk(struct guest_look *look)
     for (uint32_t i = 0; sim_file_at(sim, look->process, i, &file); i++) {
         uint64_t durable = sim_file_durable_bytes(sim, look->process, i);
 
-        text_init(&name, room, sizeof(room));
+        text_init(&name, buffer, sizeof(buffer));
         text_str(&name, file.dir == DIR_CONF ? "conf/" : "");
         text_span(&name, file.name);
         text_init(&value, value_room, sizeof(value_room));
@@ -206,7 +206,7 @@ void view_saw(struct view *view, const struct sim_event *event)
     const struct effect *effect = event->effect;
     const uint64_t numbers[] = {effect->a, effect->b, effect->c};
     struct guest_look look = {.view = view, .process = event->process};
-    char room[200];
+    char buffer[200];
     struct text text;
 
     for (uint32_t i = 0; i < guest->trace_event_count; i++) {
@@ -216,7 +216,7 @@ void view_saw(struct view *view, const struct sim_event *event)
         if (kind->kind != effect->id) {
             continue;
         }
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         for (uint32_t k = 0; k < 3; k++) {
             if (names[k] != NULL && names[k][0] != 0) {
                 text_str(&text, text.len == 0 ? "" : " ");

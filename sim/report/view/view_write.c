@@ -159,14 +159,14 @@ static void put_colours(struct json *json, const char *const *colours)
 
 static void put_verdicts(struct json *json, const struct run_report *report)
 {
-    char room[400];
+    char buffer[400];
     struct text text;
 
     json_put_list(json_break(json), "verdicts");
     for (uint32_t i = 0; i < report->verdict_count; i++) {
         const struct run_verdict *verdict = &report->verdicts[i];
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         run_put_expectation(verdict->line, &text);
         json_put_map(json, NULL);
         json_put_u64(json, "line", verdict->line->number);
@@ -236,17 +236,17 @@ static void put_claim(struct json *json, const struct run_report *report)
 static void put_head(struct json *json, const struct scenario *scenario,
                      const struct run_report *report)
 {
-    char room[24];
+    char buffer[24];
     struct text seed;
 
-    text_init(&seed, room, sizeof(room));
+    text_init(&seed, buffer, sizeof(buffer));
     if (report->seed != 0) {
         text_u64(&seed, report->seed);
     }
     json_put_u64(json, "version", 1);
     json_put_str(json_break(json), "name", scenario->file);
     json_put_text(json_break(json), "text", scenario->text);
-    json_put_str(json_break(json), "seed", room);
+    json_put_str(json_break(json), "seed", buffer);
     json_put_str(json_break(json), "guest", scenario->guest->name);
     if (scenario_takes_release(scenario)) {
         json_put_str(json_break(json), "release", release_names[release_index(scenario->release)]);
@@ -268,19 +268,19 @@ static void put_seconds(struct text *text, uint64_t us)
 /* Add a note for the reader if the recording does not cover the whole run. */
 static void put_note(struct json *json, const struct view *view, const struct run_report *report)
 {
-    char room[160];
+    char buffer[160];
     struct text text;
 
     if (view->from_us == 0 && view->until_us == 0) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "The run has too many events. Only the events from ");
     put_seconds(&text, view->from_us);
     text_str(&text, " to ");
     put_seconds(&text, view->until_us == 0 ? report->sim_us : view->until_us);
     text_str(&text, " were recorded.");
-    json_put_str(json_break(json), "note", room);
+    json_put_str(json_break(json), "note", buffer);
 }
 
 static void put_processes(struct json *json, const struct run *run, const struct guest_run *face)

@@ -101,7 +101,7 @@ void run_byz_name(struct run *run, const struct run_draft *draft, uint32_t proce
 /* Add `amount` to a big-endian number, or to 0 if `old` is NULL, and append it in `len` bytes. */
 void run_byz_number(const uint8_t *old, size_t len, int64_t amount, struct bytes *out);
 /* Describe the content of a part for run_alteration. */
-void run_byz_show(const struct run_draft *draft, bool scalar, struct span content, char *room,
+void run_byz_show(const struct run_draft *draft, bool scalar, struct span content, char *buffer,
                   size_t size);
 
 /* ---- raw bytes: runner_byz_bytes.c ---- */

@@ -81,12 +81,12 @@ static void say(struct run *run, const struct run_byz *lie, const struct sim_eve
     const struct scn_byz *how = lie->line->lie;
     const struct run_alteration *note = &run->lies->mutation->note;
     const char *to = run_process_name(run, event->peer);
-    char room[320];
+    char buffer[320];
     char value_room[1024];
     struct text text;
     struct text values;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, how->also ? "sends a second message, and " : "");
     put_act(&text, how, note->path, event->record->name, to);
     if (scn_byz_edits(how) && strlen(note->original) + strlen(note->altered) <= 60) {

@@ -44,10 +44,10 @@ static bool is_flag(struct span json)
 /* The new value has the same type as the old one. */
 static void put_like(struct span old, int64_t number, struct bytes *out)
 {
-    char room[32];
+    char buffer[32];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (is_flag(old)) {
         text_str(&text, number != 0 ? "true" : "false");
     } else {
@@ -55,7 +55,7 @@ static void put_like(struct span old, int64_t number, struct bytes *out)
         text_i64(&text, number);
         text_str(&text, is_string(old) ? "\"" : "");
     }
-    put(out, room);
+    put(out, buffer);
 }
 
 static bool is_in(const char *alphabet, uint8_t c)
@@ -121,7 +121,7 @@ static bool add_to_string(struct span old, int64_t amount, struct bytes *out)
 
 static bool add_to_json(struct span old, int64_t amount, struct bytes *out)
 {
-    char room[24];
+    char buffer[24];
     struct text text;
     int64_t number;
     uint64_t large;
@@ -134,9 +134,9 @@ static bool add_to_json(struct span old, int64_t amount, struct bytes *out)
     } else if (text_parse_i64(old, &number) == ERR_OK) {
         put_like(old, (int64_t)((uint64_t)number + (uint64_t)amount), out);
     } else if (text_parse_u64(old, &large) == ERR_OK) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_u64(&text, large + (uint64_t)amount);
-        put(out, room);
+        put(out, buffer);
     } else {
         return false;
     }
@@ -183,13 +183,13 @@ bool run_byz_value(struct run *run, const struct run_draft *draft, const struct 
     return true;
 }
 
-void run_byz_show(const struct run_draft *draft, bool scalar, struct span content, char *room,
+void run_byz_show(const struct run_draft *draft, bool scalar, struct span content, char *buffer,
                   size_t size)
 {
     struct text text;
     uint64_t number = 0;
 
-    text_init(&text, room, size);
+    text_init(&text, buffer, size);
     if (!draft->json && scalar && content.len <= 8) {
         for (size_t i = 0; i < content.len; i++) {
             number = number << 8 | content.at[i];
@@ -210,6 +210,6 @@ void run_byz_show(const struct run_draft *draft, bool scalar, struct span conten
         }
     }
     if (text.cut) {
-        memcpy(room + (text.len < size - 4 ? text.len : size - 4), "...", 4);
+        memcpy(buffer + (text.len < size - 4 ? text.len : size - 4), "...", 4);
     }
 }

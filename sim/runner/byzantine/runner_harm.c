@@ -55,14 +55,14 @@ static const struct sim_finding *run_violation_find(const struct run *run, const
 
 static void run_violation_keep(struct run *run, const char *check, struct span why)
 {
-    uint32_t room = run->scenario->guest->check_count;
+    uint32_t capacity = run->scenario->guest->check_count;
     struct sim_finding *kept;
     struct text text;
 
     if (run->harms->violations == NULL) {
-        run->harms->violations = run_get(run, room * sizeof(*run->harms->violations));
+        run->harms->violations = run_get(run, capacity * sizeof(*run->harms->violations));
     }
-    if (run->harms->violations == NULL || run->harms->violation_count == room) {
+    if (run->harms->violations == NULL || run->harms->violation_count == capacity) {
         return;
     }
     kept = &run->harms->violations[run->harms->violation_count++];
@@ -77,7 +77,7 @@ void guest_fail(struct guest_run *run, const char *check, struct span why)
 {
     struct run *whole = run_of(run);
     const struct scn_line *must = whole->scenario->must;
-    char room[400];
+    char buffer[400];
     char value_room[80];
     struct text text;
     struct text values;
@@ -86,7 +86,7 @@ void guest_fail(struct guest_run *run, const char *check, struct span why)
         return;
     }
     if (run->telling) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, "VIOLATED: ");
         text_str(&text, check);
         text_str(&text, ": ");
@@ -107,10 +107,10 @@ void guest_fail(struct guest_run *run, const char *check, struct span why)
 void guest_accuse(struct guest_run *run, const char *check, uint32_t process, const char *what,
                   uint64_t number, const char *than, uint32_t other)
 {
-    char room[240];
+    char buffer[240];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, sim_name(run->sim, process));
     text_str(&text, what);
     text_u64(&text, number);

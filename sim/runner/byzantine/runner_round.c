@@ -80,10 +80,10 @@ static void tell(struct run *run, const struct scn_line *line, const struct sim_
                  int64_t number)
 {
     uint32_t before = run->acting;
-    char room[240];
+    char buffer[240];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "line %u drops its first message: %s", line->number,
                 event->record->name == NULL ? "?" : event->record->name);
     if (!line->round->any) {

@@ -191,7 +191,7 @@ static void tell_trace(struct run *run, const struct sim_event *event)
     const struct guest *guest = run->scenario->guest;
     const struct effect *effect = event->effect;
     const uint64_t numbers[] = {effect->a, effect->b, effect->c};
-    char room[200];
+    char buffer[200];
     struct text text;
 
     for (uint32_t i = 0; i < guest->trace_event_count; i++) {
@@ -201,7 +201,7 @@ static void tell_trace(struct run *run, const struct sim_event *event)
         if (kind->kind != effect->id) {
             continue;
         }
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, kind->name);
         for (uint32_t k = 0; k < 3; k++) {
             if (names[k] != NULL && names[k][0] != 0) {
@@ -214,7 +214,7 @@ static void tell_trace(struct run *run, const struct sim_event *event)
 }
 
 const struct sim_event *run_twins_mask(struct run *run, const struct sim_event *event,
-                                       struct sim_event *room)
+                                       struct sim_event *buffer)
 {
     if (run->scenario->twin_count == 0 || (knows_twins(run) && event->peer == SIM_NONE)) {
         return event;
@@ -224,12 +224,12 @@ const struct sim_event *run_twins_mask(struct run *run, const struct sim_event *
         bool copy =
             event->at == SIM_AT_SEND && event->port == 0 && sim_is_twin(run->sim, event->peer);
 
-        return copy ? NULL : run_twins_as_original(run, event, room);
+        return copy ? NULL : run_twins_as_original(run, event, buffer);
     }
     if (event->at == SIM_AT_TRACE && run->face->telling) {
         tell_trace(run, event);
     }
-    return event->at == SIM_AT_ANSWER ? run_twins_as_original(run, event, room) : NULL;
+    return event->at == SIM_AT_ANSWER ? run_twins_as_original(run, event, buffer) : NULL;
 }
 
 static uint32_t stand_in(struct run *run, uint32_t process)
@@ -261,7 +261,7 @@ void run_look(struct run *run, uint32_t process, struct guest_look *look)
 
 void run_words(struct run *run, const struct sim_event *event, struct text *text)
 {
-    struct sim_event room;
+    struct sim_event buffer;
 
-    run->scenario->guest->words(run->face, run_twins_as_original(run, event, &room), text);
+    run->scenario->guest->words(run->face, run_twins_as_original(run, event, &buffer), text);
 }

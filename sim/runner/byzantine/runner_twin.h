@@ -22,9 +22,9 @@ uint32_t run_twin_of_line(const struct run *run, const struct scn_line *line);
 void run_twins_hide(struct run *run, const struct scn_roles *roles, struct guest_set *set);
 /* True for a twin whose state is unknown, because the guest does not see its trace events. */
 bool run_twins_lack_states(const struct run *run, uint32_t process);
-/* The event as the guest may see it, which may be `room`; NULL if the guest must not see it. */
+/* The event as the guest may see it, which may be `buffer`; NULL if the guest must not see it. */
 const struct sim_event *run_twins_mask(struct run *run, const struct sim_event *event,
-                                       struct sim_event *room);
+                                       struct sim_event *buffer);
 /* Call verb->run. If the subject is a twin, the guest sees the number of its original. */
 enum err run_twins_call(struct run *run, const struct guest_verb *verb, struct guest_call call);
 

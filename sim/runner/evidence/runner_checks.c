@@ -34,10 +34,10 @@ uint32_t run_find_check(const struct run *run, const char *name)
 void run_warn_undeclared(struct run *run, const char *user, const char *table,
                          const struct nearest *near)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "the guest's %s names \"%.*s\", which is not in its `%s`", user,
                 (int)near->word.len, (const char *)near->word.at, table);
     if (nearest_found(near)) {
@@ -107,7 +107,7 @@ const char *run_check_idle_why(const struct run *run, uint32_t check)
 void run_skip_checks_off(struct run *run, struct run_verdict *verdict)
 {
     const struct guest *guest = run->scenario->guest;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
     if (verdict->mark != RUN_HELD || verdict->line->condition.kind != SCN_IF_CHECKS) {
@@ -115,11 +115,11 @@ void run_skip_checks_off(struct run *run, struct run_verdict *verdict)
     }
     for (uint32_t i = 0; i < guest->check_count && i < SCN_CHECKS_MAX; i++) {
         if ((verdict->line->condition.checks >> i & 1) != 0 && run->checks->off[i] != NULL) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "the check %s was off: %s", guest->checks[i].name,
                         run->checks->off[i]);
             verdict->mark = RUN_SKIPPED;
-            run_warn(run, verdict->line, "check-off", room);
+            run_warn(run, verdict->line, "check-off", buffer);
         }
     }
 }

@@ -49,17 +49,17 @@ void guest_add_conflict(struct guest_run *run, uint64_t tag,
 {
     struct run_clues *clues = run_of(run)->clues;
     char value_room[32];
-    char room[sizeof(*conflict)];
+    char buffer[sizeof(*conflict)];
     struct text values;
     struct text words;
 
     text_init(&values, value_room, sizeof(value_room));
     text_format(&values, "op=%llu", (unsigned long long)tag);
-    text_init(&words, room, sizeof(room));
+    text_init(&words, buffer, sizeof(buffer));
     text_str(&words, "in conflict: ");
     run_put_conflict(conflict, &words);
     guest_say_line(run, &(struct guest_line){GUEST_SAY_CLIENT, SIM_NONE, "sim.conflict", values.at,
-                                             span_text(room)});
+                                             span_text(buffer)});
     if (clues->conflict_count < RUN_STORY_CONFLICTS &&
         run_reserve(run_of(run), &clues->conflicts, &clues->conflict_room, clues->conflict_count,
                     sizeof(*conflict))) {

@@ -57,19 +57,19 @@ void run_inspect_failure(struct run *run)
 
 void run_inspect_end(struct run *run, bool passed)
 {
-    char room[sizeof(((struct sim_finding *)NULL)->why)];
+    char buffer[sizeof(((struct sim_finding *)NULL)->why)];
     enum run_result result = RUN_GOOD;
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (passed && run_checker != NULL && !run->options.without_faults && !run->interrupted) {
         run_count(run, EVIDENCE_EVALUATIONS);
         result = run_checker(run, &why);
     }
     if (result == RUN_VIOLATED) {
-        sim_fail(run->sim, RUN_CHECKER, span_make(room, why.len));
+        sim_fail(run->sim, RUN_CHECKER, span_make(buffer, why.len));
     } else if (result != RUN_GOOD && !run->interrupted) {
-        sim_misuse(run->sim, SIM_NONE, MISUSE_CHECKER, span_make(room, why.len));
+        sim_misuse(run->sim, SIM_NONE, MISUSE_CHECKER, span_make(buffer, why.len));
     }
     if (!passed || result == RUN_VIOLATED) {
         run_inspect_failure(run);

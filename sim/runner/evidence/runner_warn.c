@@ -215,7 +215,7 @@ void run_noop_text(struct run *run, const struct scn_line *line, const char *cod
 void run_noop_part(struct run *run, const struct scn_line *line, uint32_t part, const char *code,
                    const char *why)
 {
-    char room[RUN_NOOP_WHY_MAX + 40];
+    char buffer[RUN_NOOP_WHY_MAX + 40];
     char value_room[64];
     struct text text;
     struct text values;
@@ -228,7 +228,7 @@ void run_noop_part(struct run *run, const struct scn_line *line, uint32_t part, 
                             .partial = !run->over && run_is_met(run, line->number, 0)},
          span_text(why));
     if (run->face->telling && !run->over) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "line %u has no effect: %s", line->number, why);
         text_init(&values, value_room, sizeof(value_room));
         text_format(&values, "line=%u reason=%s", line->number, code);
@@ -300,12 +300,12 @@ void run_put_ended(const struct run *run, const char *what, struct text *text)
 void run_noop_ended(struct run *run, const struct scn_line *line, const char *code,
                     const char *what)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     run_put_ended(run, what, &text);
-    run_noop_text(run, line, code, room);
+    run_noop_text(run, line, code, buffer);
 }
 
 /* ---- the warnings so far ---- */

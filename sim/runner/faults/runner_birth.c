@@ -39,13 +39,13 @@ static void copy_files(struct run *run, uint32_t original, uint32_t twin)
 void run_twin_is_born(struct run *run, uint32_t twin)
 {
     const char *name = run_process_name(run, sim_original(run->sim, twin));
-    char room[120];
+    char buffer[120];
     char value_room[60];
     struct text text;
     struct text values;
 
     run->processes[twin].born = true;
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "is a twin: it runs with the identity of %s", name);
     text_init(&values, value_room, sizeof(value_room));
     text_format(&values, "kind=twin args=\"%s\"", name);

@@ -439,13 +439,13 @@ static void scope_text(const struct run *run, const struct fault *fault, struct 
 /* Add the beginning or the end of the fault to the timeline. */
 static void scope_tell(struct run *run, const struct fault *fault, bool ends)
 {
-    char room[200];
+    char buffer[200];
     char value_room[260];
     struct text text;
     struct text values;
     size_t args_at;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, ends ? "end of " : "");
     args_at = text.len + strlen(fault->verb->name) + 1;
     scope_text(run, fault, &text);

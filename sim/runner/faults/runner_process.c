@@ -38,7 +38,7 @@ static void disturb_by(struct run *run, enum scn_fault fault, uint32_t process)
 /* "crash disk=tear for 5s (was leading)" */
 static void tell_process(struct run *run, uint32_t process, const struct fault *fault)
 {
-    char room[200];
+    char buffer[200];
     char value_room[300];
     struct text text;
     struct text values;
@@ -49,7 +49,7 @@ static void tell_process(struct run *run, uint32_t process, const struct fault *
     if (!run->face->telling) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, fault->verb->name);
     fault_put_args(fault, &text);
     fault_put_duration(fault, &text);
@@ -230,12 +230,12 @@ static void process_end(struct run *run, const struct fault *fault, uint32_t pro
 static void tell_process_end(struct run *run, uint32_t process, const struct scn_verb *fault)
 {
     bool starts = fault->fault == SCN_CRASH || fault->fault == SCN_STOP;
-    char room[80];
+    char buffer[80];
     char value_room[80];
     struct text text;
     struct text values;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, starts ? "start after %s" : "end of %s", fault->name);
     text_init(&values, value_room, sizeof(value_room));
     text_format(&values, starts ? "kind=start after=%s" : "kind=%s", fault->name);

@@ -60,18 +60,18 @@ static bool has_rest(const struct scn_action *action)
 static void warn_spared(struct run *run, const struct scn_line *line, uint32_t process,
                         const struct guest_set *named)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     if (process == SIM_NONE || run->processes[process].client || guest_set_has(named, process)) {
         return;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why,
                 "the partition spares %s, because `rest` leaves out the processes of the event; "
                 "name it in a group, as in {rest, self} or {rest, peer}",
                 run_process_name(run, process));
-    run_warn(run, line, "spared", room);
+    run_warn(run, line, "spared", buffer);
 }
 
 /* False if a group has no process. */

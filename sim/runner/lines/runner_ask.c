@@ -145,11 +145,11 @@ static enum guest_truth ask_any(struct guest_run *face, const struct guest_condi
                                 struct guest_answer *answer)
 {
     for (uint32_t p = 0; p < sim_count(face->sim); p++) {
-        char room[1];
+        char buffer[1];
         struct text unused;
         struct guest_answer one = {.process = SIM_NONE, .why = &unused};
 
-        text_init(&unused, room, sizeof(room));
+        text_init(&unused, buffer, sizeof(buffer));
         *any = (struct guest_set){0};
         guest_set_add(any, p);
         if (found->ask(face, values, &one) == GUEST_HOLDS) {

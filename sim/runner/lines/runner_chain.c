@@ -94,7 +94,7 @@ void run_chains_make(struct run *run)
 
 static void tell_verdict(struct run *run, const struct run_verdict *verdict, bool held)
 {
-    char room[400];
+    char buffer[400];
     char value_room[24];
     struct text text;
     struct text values;
@@ -102,7 +102,7 @@ static void tell_verdict(struct run *run, const struct run_verdict *verdict, boo
     if (!run->face->telling) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, held ? "as expected: " : "VIOLATED: ");
     text_span(&text, verdict->line->condition.words);
     if (verdict->why[0] != 0) {
@@ -194,7 +194,7 @@ static void chain_timer(struct sim *sim, void *context, uint64_t argument)
     } else if (chain->wait == CHAIN_CONDITION) { /* the deadline of a `within` */
         uint32_t line_index = run->chains->steps[chain->next];
         const struct scn_line *line = &run->scenario->lines[line_index];
-        char room[200] = "";
+        char buffer[200] = "";
         struct text why;
         uint32_t process;
 
@@ -202,7 +202,7 @@ static void chain_timer(struct sim *sim, void *context, uint64_t argument)
             chain_schedule(run, (uint32_t)(argument >> 32), chain->progress_us + line->time_us);
             return;
         }
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         if (run_ask(run, line, &process, &why) != GUEST_HOLDS) {
             give_up(run, line_index, &why);
             chain->base_us = sim_now(run->sim);

@@ -75,9 +75,9 @@ static bool fuzz_on(const struct run *run, enum scn_fuzz_param feature)
 
 /* ---- unrolling: the generated faults as lines that need no seed ---- */
 
-static void unroll_begin(struct text *text, char *room, const char *words)
+static void unroll_begin(struct text *text, char *buffer, const char *words)
 {
-    text_init(text, room, UNROLL_LINE);
+    text_init(text, buffer, UNROLL_LINE);
     text_str(text, words);
 }
 
@@ -90,19 +90,19 @@ static void unroll_end(struct bytes *out, struct text *text)
 }
 
 /* "at TIME " */
-static void unroll_now(const struct run *run, struct text *text, char *room)
+static void unroll_now(const struct run *run, struct text *text, char *buffer)
 {
-    unroll_begin(text, room, "at ");
+    unroll_begin(text, buffer, "at ");
     scenario_print_time(text, (int64_t)(sim_now(run->sim) - run_time_us(run, 0)));
     text_char(text, ' ');
 }
 
 static void unroll_fault(const struct run *run, const struct fault *fault)
 {
-    char room[UNROLL_LINE];
+    char buffer[UNROLL_LINE];
     struct text text;
 
-    unroll_now(run, &text, room);
+    unroll_now(run, &text, buffer);
     if (fault_print(run, fault, &text)) {
         unroll_end(&run->options.unroll->faults, &text);
     }
@@ -110,10 +110,10 @@ static void unroll_fault(const struct run *run, const struct fault *fault)
 
 static void unroll_times(const struct run *run, const char *words, const struct scn_arg *range)
 {
-    char room[UNROLL_LINE];
+    char buffer[UNROLL_LINE];
     struct text text;
 
-    unroll_begin(&text, room, words);
+    unroll_begin(&text, buffer, words);
     scenario_print_time(&text, range->number);
     if (range->number_high != range->number) {
         text_str(&text, "..");
@@ -125,13 +125,13 @@ static void unroll_times(const struct run *run, const char *words, const struct 
 static void unroll_clock(const struct run *run, uint32_t process)
 {
     const struct sim_clock *clock = &run->processes[process].clock;
-    char room[UNROLL_LINE];
+    char buffer[UNROLL_LINE];
     struct text text;
 
     if (clock->offset_ms == 0 && clock->rate_ppm == 0) {
         return;
     }
-    unroll_begin(&text, room, "clock ");
+    unroll_begin(&text, buffer, "clock ");
     text_str(&text, run_process_name(run, process));
     if (clock->offset_ms != 0) {
         text_str(&text, clock->offset_ms > 0 ? " offset=+" : " offset=");
@@ -236,10 +236,10 @@ static void unroll_parameters(const struct run *run)
         SCN_FUZZ_DELAY, SCN_FUZZ_LOSE,  SCN_FUZZ_DUP,   SCN_FUZZ_REORDER,
         SCN_FUZZ_CHOP,  SCN_FUZZ_RESET, SCN_FUZZ_LATE,  SCN_FUZZ_SYNC,
         SCN_FUZZ_KEEP,  SCN_FUZZ_TEAR,  SCN_FUZZ_UNTIL, SCN_FUZZ_TRIGGERS};
-    char room[UNROLL_LINE];
+    char buffer[UNROLL_LINE];
     struct text text;
 
-    unroll_begin(&text, room, "fuzz");
+    unroll_begin(&text, buffer, "fuzz");
     for (uint32_t i = 0; i < sizeof(knobs) / sizeof(knobs[0]); i++) {
         if (fuzz_on(run, knobs[i])) {
             text_char(&text, ' ');
@@ -254,7 +254,7 @@ static void unroll_parameters(const struct run *run)
 static void unroll_world(const struct run *run)
 {
     struct bytes *out = &run->options.unroll->world;
-    char room[UNROLL_LINE];
+    char buffer[UNROLL_LINE];
     struct text text;
 
     if (fuzz_on(run, SCN_FUZZ_DELAY)) {
@@ -267,7 +267,7 @@ static void unroll_world(const struct run *run)
         unroll_clock(run, p);
     }
     if (run->scenario->run == NULL) {
-        unroll_begin(&text, room, "run ");
+        unroll_begin(&text, buffer, "run ");
         scenario_print_time(&text, (int64_t)run->length_us);
         unroll_end(out, &text);
     }
@@ -533,10 +533,10 @@ static void fuzz_quiet(struct sim *sim, void *context, uint64_t argument)
     guest_say(run->face, GUEST_SAY_FAULT, SIM_NONE,
               span_text("quiet period: links heal and all processes run"));
     if (run->options.unroll != NULL) {
-        char room[UNROLL_LINE];
+        char buffer[UNROLL_LINE];
         struct text text;
 
-        unroll_now(run, &text, room);
+        unroll_now(run, &text, buffer);
         text_str(&text, "heal\n          start all\n          resume all");
         unroll_end(&run->options.unroll->faults, &text);
     }
@@ -659,7 +659,7 @@ void run_fuzz_idle(struct run *run, const struct scn_line *line)
                  {SCN_FUZZ_CUT_FOR, SCN_FUZZ_CUT},
                  {SCN_FUZZ_PAUSE_FOR, SCN_FUZZ_PAUSE}};
     const struct scn_arg *args = line->args;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
     if (run->face->seed == 0) {
@@ -674,11 +674,11 @@ void run_fuzz_idle(struct run *run, const struct scn_line *line)
     }
     for (size_t i = 0; i < sizeof(needs) / sizeof(needs[0]); i++) {
         if (args[needs[i].detail].given && !args[needs[i].fault].given) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "%s= is ignored, because the line has no %s=",
                         scn_fuzz_params[needs[i].detail].name,
                         scn_fuzz_params[needs[i].fault].name);
-            run_warn(run, line, "ignored-option", room);
+            run_warn(run, line, "ignored-option", buffer);
         }
     }
 }

@@ -65,7 +65,7 @@ static void idle_every(struct run *run, const struct run_every *every)
     const struct scn_line *line = &run->scenario->lines[every->line_index];
     uint64_t now_us = sim_now(run->sim);
     uint64_t until_us = run_time_us(run, line->until_us);
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
     if (!run_has_actions(run->scenario, line)) {
@@ -76,13 +76,13 @@ static void idle_every(struct run *run, const struct run_every *every)
         run_noop_ended(run, line, "not-reached", "the first repetition");
     } else if (line->until_us > 0 && every->due_us <= until_us && now_us < until_us &&
                !run->ended_by_line) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, "this line is cut short: it repeats until ");
         scenario_print_time(&text, (int64_t)until_us);
         text_str(&text, ", but the run ended at ");
         scenario_print_time(&text, (int64_t)now_us);
         text_str(&text, "; " RUN_MORE_TIME);
-        run_warn(run, line, "cut-short", room);
+        run_warn(run, line, "cut-short", buffer);
     }
 }
 

@@ -238,7 +238,7 @@ static void tell_op(struct run *run, const struct guest_op *op, struct span resu
     const struct guest *guest = run->scenario->guest;
     bool writes = op->verb != UINT32_MAX && guest->verbs[op->verb].writes;
     bool shown;
-    char room[360];
+    char buffer[360];
     char value_room[48];
     struct text text;
     struct text values;
@@ -246,7 +246,7 @@ static void tell_op(struct run *run, const struct guest_op *op, struct span resu
     if (!run->face->telling) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (op->label.len > 0) {
         text_span(&text, op->label);
         text_str(&text, ": ");

@@ -21,18 +21,18 @@ static bool has_round(struct span text)
 struct span run_with_round(struct run *run, struct span text, uint64_t round)
 {
     struct bytes out;
-    char room[24];
+    char buffer[24];
     struct text number;
 
     if (round == 0 || !has_round(text)) {
         return text;
     }
-    text_init(&number, room, sizeof(room));
+    text_init(&number, buffer, sizeof(buffer));
     text_u64(&number, round);
     bytes_init(&out, &run->bump.mem);
     for (size_t i = 0; i < text.len; i++) {
         if (text.at[i] == '$' && i + 1 < text.len && text.at[i + 1] == 'n') {
-            bytes_raw(&out, room, number.len);
+            bytes_raw(&out, buffer, number.len);
             i++;
         } else {
             bytes_u8(&out, text.at[i]);

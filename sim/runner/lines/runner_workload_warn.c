@@ -55,10 +55,10 @@ static void warn_unmeasured(struct run *run, const struct scn_line *line,
                             const struct run_meter *meter)
 {
     enum scn_measure_kind kind = meter->measure->kind;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "this line does not measure the fault of line %u: ", meter->unmeasured_line);
     if (line->kind == SCN_WITHIN) {
         text_str(&text, "`within` accepts the value from before the fault; use `finally`");
@@ -70,21 +70,21 @@ static void warn_unmeasured(struct run *run, const struct scn_line *line,
                     kind == SCN_MEASURE_GAP ? "no later write was acknowledged"
                                             : "no later operation finished");
     }
-    run_warn(run, line, "unmeasured-fault", room);
+    run_warn(run, line, "unmeasured-fault", buffer);
 }
 
 static void warn_cut_short(struct run *run, const struct scn_line *line)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "this line is cut short: it measures until ");
     scenario_print_time(&text, (int64_t)line->condition.measure->until_us);
     text_str(&text, ", but the run ended at ");
     scenario_print_time(&text, (int64_t)sim_now(run->sim));
     text_str(&text, "; add or lengthen the `run` line");
-    run_warn(run, line, "cut-short", room);
+    run_warn(run, line, "cut-short", buffer);
 }
 
 void run_workload_warn(struct run *run, const struct scn_line *line)

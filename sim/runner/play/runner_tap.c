@@ -53,7 +53,7 @@ static void process_event(struct run *run, const struct sim_event *event)
 {
     uint32_t p = event->process;
     struct sim_finding finding;
-    char room[160];
+    char buffer[160];
     struct text text;
 
     switch (event->at) {
@@ -104,7 +104,7 @@ static void process_event(struct run *run, const struct sim_event *event)
     run_touch(run, p, event->now_us);
     if (event->at == SIM_AT_HALT && event->effect != NULL && run->face->telling &&
         !sim_is_program(run->sim, p)) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, "halts: ");
         text_span(&text, event->effect->bytes);
         run_tell_fault(run, p, RUN_CODE_HALT, NULL, span_make(text.at, text.len));
@@ -131,7 +131,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
     struct run *run = context;
     const struct guest *guest = run->scenario->guest;
     enum sim_verdict verdict = SIM_GO;
-    struct sim_event room;
+    struct sim_event buffer;
     const struct sim_event *shown;
 
     (void)sim;
@@ -148,7 +148,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
     if (run->has_program && run->hooks->intercept(run, event)) {
         return SIM_GO;
     }
-    shown = run_twins_mask(run, event, &room);
+    shown = run_twins_mask(run, event, &buffer);
     shown = run_shows(run, event) ? shown : NULL;
     if (shown == NULL && (event->at == SIM_AT_CRASH || event->at == SIM_AT_HALT)) {
         guest_ops_lost(run->face, event->process,

@@ -130,11 +130,11 @@ static bool set_up_processes(struct run *run)
 
 static bool build_servers(struct run *run)
 {
-    char room[160] = "";
+    char buffer[160] = "";
     struct text why;
     enum err err;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     run->acting = run->scenario->cluster == NULL ? 0 : run->scenario->cluster->number;
     err = run->scenario->guest->build(run->face, &why);
     run->acting = 0;
@@ -144,7 +144,7 @@ static bool build_servers(struct run *run)
     }
     if (err != ERR_OK) {
         run->refused = err == ERR_MEMORY ? NULL : run->scenario->cluster;
-        return run_defect(run, "the cluster cannot be built", room);
+        return run_defect(run, "the cluster cannot be built", buffer);
     }
     run->server_count = sim_count(run->sim);
     return run->server_count == run->scenario->server_count ||
@@ -166,7 +166,7 @@ static bool build_clients(struct run *run)
     for (uint32_t i = 0; !run->failed && i < scenario->name_count; i++) {
         const struct scn_line *line;
         char name[32];
-        char room[160] = "";
+        char buffer[160] = "";
         struct text text;
         struct text why;
         enum err err;
@@ -177,14 +177,14 @@ static bool build_clients(struct run *run)
         line = &scenario->lines[scenario->names[i].line - 1];
         text_init(&text, name, sizeof(name));
         text_span(&text, scenario->names[i].text);
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         run_values(run, guest->client_options, guest->client_option_count,
                    line->kind == SCN_CLIENT ? line->args : no_args, &nowhere, values);
         run->client_process[run->client_count++] = sim_count(run->sim);
         err = guest->add_client(run->face, name, values, &why);
         if (err != ERR_OK) {
             run->refused = err == ERR_MEMORY ? NULL : line;
-            return run_defect(run, name, room);
+            return run_defect(run, name, buffer);
         }
         sim_send_from(run->sim, run->client_process[run->client_count - 1], true);
     }

@@ -87,7 +87,7 @@ void run_note_death(struct run *run, uint32_t process, struct span how)
 
 void run_count_exit(struct run *run, uint32_t process, const struct effect *halt)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     run_count(run, EVIDENCE_EXITS);
@@ -102,7 +102,7 @@ void run_count_exit(struct run *run, uint32_t process, const struct effect *halt
         return;
     }
     run->halts->warned = true;
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why,
                 "%s exited with an error that no fault explains (if that is intended, expect `%s "
                 "is down`): ",
@@ -113,7 +113,7 @@ void run_count_exit(struct run *run, uint32_t process, const struct effect *halt
 
 void run_warn_died(struct run *run)
 {
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     for (uint32_t p = 0; p < run->process_count; p++) {
@@ -124,7 +124,7 @@ void run_warn_died(struct run *run)
             (guest_has_watchdog(run->face) && sim_is_program(run->sim, p))) {
             continue;
         }
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         if (run->processes[p].client) {
             text_format(&why,
                         "%s gave up; if a supervisor restarts it, add supervisor=1s to its "
@@ -137,6 +137,6 @@ void run_warn_died(struct run *run)
                         name, name);
         }
         text_span(&why, run->processes[p].death);
-        guest_warn(run->face, RUN_EXITED, span_make(room, why.len));
+        guest_warn(run->face, RUN_EXITED, span_make(buffer, why.len));
     }
 }

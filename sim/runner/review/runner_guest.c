@@ -27,7 +27,7 @@ void run_check_guest(struct run *run)
     const struct guest *guest = run->scenario->guest;
     struct sim_stray stray = sim_get_stray(run->sim);
     bool taps = guest->tap != NULL && guest->tap_mask != 0;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     if (guest->sturdy != NULL) {
@@ -46,7 +46,7 @@ void run_check_guest(struct run *run)
     }
     /* A Byzantine node can make an honest one respond to a process that does not exist. */
     if (stray.sent && !run_has_lies(run)) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_format(&why,
                     "a datagram from %s to process number %u was lost, because the processes have "
                     "the numbers 0 to %u",

@@ -18,7 +18,7 @@ static void idle_finally(struct run *run, const struct scn_line *line)
     const struct scn_condition *condition = &line->condition;
     const struct run_batch *newest;
     uint32_t others = 0;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
     if (condition->kind != SCN_IF_FATE || run->bound_op[condition->name] == NULL) {
@@ -34,12 +34,12 @@ static void idle_finally(struct run *run, const struct scn_line *line)
         }
     }
     if (others > 0) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text,
                     "this line tests only the last repetition of line %u, and is false for %u "
                     "earlier operations; use `never expect` to test all of them",
                     newest->line, others);
-        run_warn(run, line, "last-only", room);
+        run_warn(run, line, "last-only", buffer);
     }
 }
 

@@ -55,20 +55,20 @@ static void put(struct bytes *out, const char *words)
 }
 
 /* "n1", or "{n1, n2}" */
-static void name_set(const struct run *run, const struct guest_set *set, char room[NAMES_BYTES])
+static void name_set(const struct run *run, const struct guest_set *set, char buffer[NAMES_BYTES])
 {
     const bool several = guest_set_count(set) > 1;
     const char *before = several ? "{" : "";
     struct text text;
 
-    text_init(&text, room, NAMES_BYTES);
+    text_init(&text, buffer, NAMES_BYTES);
     for (uint32_t p = guest_set_next(set, 0); p != SIM_NONE; p = guest_set_next(set, p + 1)) {
         text_format(&text, "%s%s", before, run_process_name(run, p));
         before = ", ";
     }
     text_str(&text, several ? "}" : "");
     if (text.cut) {
-        text_init(&text, room, NAMES_BYTES);
+        text_init(&text, buffer, NAMES_BYTES);
         text_format(&text, "%u processes", guest_set_count(set));
     }
 }

@@ -129,14 +129,14 @@ static void review_param(struct run *run, const struct scn_line *line, uint32_t 
                                        : line->kind == SCN_DISK ? scn_disk_params
                                                                 : scn_fuzz_params;
     uint64_t impacts = run_param_impacts(line, param);
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     if (impacts == 0 || run_is_met(run, line->number, param + 1) ||
         is_generated_param(run, line, param)) {
         return;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s= did nothing, because %s" MARK, params[param].name,
                 missing_impact(impacts));
     report(run, line, param + 1, "no-impact", &why);
@@ -145,10 +145,10 @@ static void review_param(struct run *run, const struct scn_line *line, uint32_t 
 static void review_client(struct run *run, const struct scn_line *line, uint32_t process)
 {
     const char *name = run_process_name(run, process);
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (run->has_program && run->hooks->review_process(run, line, process)) {
         return;
     }
@@ -178,7 +178,7 @@ static bool has_option(const struct scn_line *line, const char *name)
 static void review_survives(struct run *run, const struct scn_line *line)
 {
     const struct scenario *scenario = run->scenario;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     if (!layers_have(scenario->guest, LAYER_CLUSTER) ||
@@ -188,7 +188,7 @@ static void review_survives(struct run *run, const struct scn_line *line)
          quirks_have(quirks_of_release(scenario_rules(scenario)), QUIRK_IDLE_SURVIVES))) {
         return;
     }
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     text_str(&why, "survives= was not shown: each kind of operation must succeed in one outage of "
                    "that many nodes. Look for a bug, or give the workload a longer outage, in a "
                    "search with more worlds and without until=" MARK);
@@ -200,7 +200,7 @@ static void review_cluster(struct run *run, const struct scn_line *line)
     const struct guest *guest = run->scenario->guest;
     bool has_builtin = false;
     bool has_program = false;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     for (uint32_t p = 0; p < run->process_count; p++) {
@@ -213,7 +213,7 @@ static void review_cluster(struct run *run, const struct scn_line *line)
     for (uint32_t i = 0; i < guest->option_count; i++) {
         if ((guest->options[i].flags & PARAM_MATCHED) != 0 && run->options_given[i].given &&
             (run_marks(run)->options >> i & 1) == 0) {
-            text_init(&why, room, sizeof(room));
+            text_init(&why, buffer, sizeof(buffer));
             text_format(&why, "no server printed the text of %s=" MARK, guest->options[i].name);
             report(run, line, i + 2, "ignored-option", &why);
         }
@@ -222,29 +222,29 @@ static void review_cluster(struct run *run, const struct scn_line *line)
         ((run->scenario->common_args[SCN_CLUSTER_WATCHDOG].given ||
           run->scenario->common_args[SCN_CLUSTER_LOCK_SWITCHES].given) &&
          !run->has_program)) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_str(&why,
                  "supervisor=, watchdog= and lock-switches= apply only to unmodified programs");
         report(run, line, 1, "ignored-option", &why);
     }
     if (run->scenario->common_args[SCN_CLUSTER_FEATURES].given && !run_marks(run)->features_taken) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_str(&why, "features= has no effect, because no command of a program has {features}");
         report(run, line, GUEST_PARAM_MAX + 2, "ignored-option", &why);
     }
     if (!run->scenario->common_args[SCN_CLUSTER_FEATURES].given && run_marks(run)->features_taken) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_str(&why, "a program gets {features} as it is; add features= to the `cluster` line");
         report(run, line, GUEST_PARAM_MAX + 2, "no-features", &why);
     }
     if (run->scenario->common_args[SCN_CLUSTER_INTENDED_EXIT].given && !run->has_program) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_str(&why, "intended-exit= applies only to unmodified programs");
         report(run, line, 1, "ignored-option", &why);
     }
     review_survives(run, line);
     if (has_option(line, "memory") && !has_builtin) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_str(&why, "memory= does not apply to unmodified programs");
         report(run, line, 1, "ignored-option", &why);
     }
@@ -317,12 +317,12 @@ static void review_workload(struct run *run, const struct scn_line *line, struct
 static void review_checks(struct run *run, const struct scn_line *line)
 {
     const struct guest *guest = run->scenario->guest;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
     for (uint32_t i = 0; i < guest->check_count && i < SCN_CHECKS_MAX; i++) {
         if ((line->condition.checks >> i & 1) != 0 && !run_check_has_judged(run, i)) {
-            text_init(&why, room, sizeof(room));
+            text_init(&why, buffer, sizeof(buffer));
             text_format(&why, "the check %s had nothing to judge, so it could not fail" MARK,
                         guest->checks[i].name);
             report(run, line, i + 1, "not-judged", &why);
@@ -349,10 +349,10 @@ static void review_line(struct run *run, const struct scn_line *line)
 {
     const struct run_obligation *it = run_obligation_of(run, line->number);
     bool met = (it->met & 1) != 0;
-    char room[RUN_NOOP_WHY_MAX];
+    char buffer[RUN_NOOP_WHY_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (line->action != NULL) {
         review_action(run, line, &why);
     } else if (line->kind >= SCN_WITHIN && line->kind <= SCN_SOMETIMES) {

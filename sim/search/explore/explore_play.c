@@ -123,7 +123,7 @@ static void leave_undecided(struct explore_result *result, const char *why)
 static void judge(const struct trial *trial, struct explore_result *result)
 {
     const struct run_report *report = &trial->report;
-    char room[300];
+    char buffer[300];
     struct text name;
 
     result->outcome = EXPLORE_PASSED;
@@ -135,18 +135,18 @@ static void judge(const struct trial *trial, struct explore_result *result)
         }
         return;
     }
-    text_init(&name, room, sizeof(room));
+    text_init(&name, buffer, sizeof(buffer));
     shrink_name(trial->scenario, report, &name);
     if (report->result == RUN_UNDECIDED || report->result == RUN_INVALID ||
         report->defect[0] != 0 || !run_get_found(report, &result->found)) {
-        leave_undecided(result, room);
+        leave_undecided(result, buffer);
         return;
     }
     result->outcome =
         report->lost || (trial->explore->plan.loss_line != 0 && report->result != RUN_DEFECT)
             ? EXPLORE_BEYOND
             : EXPLORE_VIOLATED;
-    result->key = hash_bytes(span_text(room), result->outcome);
+    result->key = hash_bytes(span_text(buffer), result->outcome);
     result->story = report->story == NULL ? result->story : *report->story;
 }
 

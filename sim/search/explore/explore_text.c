@@ -229,7 +229,7 @@ static void write_limits(struct explore *explore)
     const struct scenario *scenario = explore->scenario;
     struct bytes *out = &explore->limits;
     uint64_t run_us;
-    char room[48];
+    char buffer[48];
     struct text text;
 
     bytes_clear(out);
@@ -241,9 +241,9 @@ static void write_limits(struct explore *explore)
     run_us += 1000000 - run_us % 1000000;
     put_time(out, "run       ", run_us, "\n");
     if (explore->options.seed != 0) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "fuzz      seeds=%" PRIu64, explore->options.seed);
-        put(out, room);
+        put(out, buffer);
         if (scenario->fuzz != NULL) {
             put_fuzz_options(explore, run_us, out);
         }
@@ -330,16 +330,16 @@ void explore_describe(const struct explore *explore, const struct explore_fault 
 static void put_fault(const struct explore *explore, const struct explore_fault *fault,
                       struct bytes *out)
 {
-    char room[512];
+    char buffer[512];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, fault->after ? "after     " : "before    ");
     put_event(explore, &fault->event, &text);
     text_str(&text, "\n" INDENT);
     put_action(explore, fault, &text);
     put_time(out, "at ", fault->event.at_us, "\n");
-    put(out, room);
+    put(out, buffer);
     put_time(out, "\nat +", fault->for_us + EXPLORE_SETTLE_US, "\n");
 }
 

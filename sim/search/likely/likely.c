@@ -52,12 +52,12 @@ struct likely {
 
 static bool fails_so(const struct likely *likely, const struct run_report *report)
 {
-    char room[NAME_ROOM];
+    char buffer[NAME_ROOM];
     struct text name;
 
-    text_init(&name, room, sizeof(room));
+    text_init(&name, buffer, sizeof(buffer));
     shrink_name(likely->scenario, report, &name);
-    return strcmp(room, likely->name) == 0;
+    return strcmp(buffer, likely->name) == 0;
 }
 
 static void world_close(struct likely *likely)

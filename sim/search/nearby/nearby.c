@@ -49,10 +49,10 @@ static uint64_t draw_percent(struct writer *writer)
 static void set_number(struct writer *writer, struct scn_token *token, uint64_t number,
                        const char *suffix)
 {
-    char room[32];
+    char buffer[32];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_u64(&text, number);
     text_str(&text, suffix);
     token->text = bump_copy(&writer->bump, span_make(text.at, text.len));
@@ -290,10 +290,10 @@ static bool may_end_early(const struct scenario *scenario, const struct nearby_r
 static void put_new_lines(const struct writer *writer, const struct scenario *scenario,
                           const struct nearby_rules *rules, struct bytes *out)
 {
-    char room[100];
+    char buffer[100];
     struct text lines;
 
-    text_init(&lines, room, sizeof(room));
+    text_init(&lines, buffer, sizeof(buffer));
     if (scenario->fuzz == NULL) {
         text_format(&lines, "fuzz seeds=%s\n", decimal_u64(writer->seed).at);
     }

@@ -55,11 +55,11 @@ static struct span choose_template(const struct world *world, struct test_select
 static void put_commands(struct world *world, struct span template)
 {
     const uint64_t quarters = draws_between(&world->draws, 2, 4);
-    char room[LIST_BYTES];
+    char buffer[LIST_BYTES];
     struct text list;
     bool drives = false;
 
-    text_init(&list, room, sizeof(room));
+    text_init(&list, buffer, sizeof(buffer));
     for (struct span name = {0};
          (name = templates_next_name(world->scenario, template, name)).len > 0;) {
         if (draws_below(&world->draws, 4) < quarters) {
@@ -68,7 +68,7 @@ static void put_commands(struct world *world, struct span template)
             drives = drives || test_is_driver(test_kind_of(name));
         }
     }
-    draws_put(world->out, drives && !list.cut ? room : "");
+    draws_put(world->out, drives && !list.cut ? buffer : "");
 }
 
 static void put_pace(struct world *world, const struct scn_arg *own)

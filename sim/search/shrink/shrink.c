@@ -466,7 +466,7 @@ void shrink_set_spare(struct shrink *shrink, struct span bytes)
 /* Write the seed into the fuzz line; a text without one gets one. */
 static void name_seed(struct shrink *shrink, struct shrink_text *lines)
 {
-    char room[1024];
+    char buffer[1024];
     struct text text;
     uint32_t at = 0;
 
@@ -477,7 +477,7 @@ static void name_seed(struct shrink *shrink, struct shrink_text *lines)
     if (at == SCN_LINES_MAX) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "fuzz seeds=%" PRIu64, shrink->seed);
     if (at < lines->count) {
         struct span line = lines->lines[at];
@@ -523,13 +523,13 @@ static void spread_delays(const struct run *run, const struct scenario *from, ui
     for (uint32_t a = 0; a < run_process_count(run); a++) {
         for (uint32_t b = 0; b < run_process_count(run); b++) {
             uint64_t width = (uint64_t)(range->number_high - range->number) + 1;
-            char room[200];
+            char buffer[200];
             struct text text;
 
             if (a == b) {
                 continue;
             }
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "link %s -> %s delay=", run_process_name(run, a),
                         run_process_name(run, b));
             scenario_print_time(

@@ -173,14 +173,14 @@ struct span shrink_run_line(struct shrink *shrink, uint64_t until_us)
     static const uint8_t steps[] = {1, 2, 5};
     uint64_t power = 1;
     uint32_t step = 0;
-    char room[64];
+    char buffer[64];
     struct text text;
 
     while (steps[step] * power <= until_us && power < 1000000000000u) {
         step = (step + 1) % 3;
         power *= step == 0 ? 10 : 1;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "run ");
     scenario_print_time(&text, (int64_t)(steps[step] * power));
     return bump_copy(&shrink->bump, span_make(text.at, text.len));

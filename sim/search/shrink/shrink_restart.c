@@ -87,11 +87,11 @@ static void write_guess(void *context, uint32_t task)
     struct shrink *shrink = guess->shrink;
     const struct span name = shrink->parsed->names[guess->servers[task % guess->server_count]].text;
     const uint64_t wait_s = (shrink->until_us - shrink->course->symptom_us) / SECOND_US;
-    char room[200];
+    char buffer[200];
     struct text line;
 
     keep_set_up(shrink, true);
-    text_init(&line, room, sizeof(room));
+    text_init(&line, buffer, sizeof(buffer));
     text_format(&line, "at 2s %s %.*s for %s",
                 shrink_line(shrink, guess->error)->action->fault->name, (int)name.len,
                 (const char *)name.at, lengths[task / guess->server_count]);
@@ -196,11 +196,11 @@ static void write_loss(void *context, uint32_t task)
     const uint64_t hits = shrink->course->lines[guess->crash].hits;
     static const char *const ending[] = {"at +0s verify", "within 60s await verified",
                                          "at +0s end"};
-    char room[200];
+    char buffer[200];
     struct text line;
 
     keep_set_up(shrink, task < ARRAY_COUNT(crash_times));
-    text_init(&line, room, sizeof(room));
+    text_init(&line, buffer, sizeof(buffer));
     text_format(&line, "at %s crash ", crash_times[task % ARRAY_COUNT(crash_times)]);
     text_span(&line, bits_count(hits) == 1 ? shrink->parsed->names[__builtin_ctzll(hits)].text
                                            : span_text("all"));
@@ -253,14 +253,14 @@ bool shrink_isolated_holder(struct shrink *shrink)
 {
     const unsigned outage_s =
         (unsigned)((outage_at_symptom_us(shrink) + SECOND_US - 1) / SECOND_US);
-    char room[80];
+    char buffer[80];
     struct text line;
 
     if (outage_s == 0 || strncmp(shrink->report->what, EXCLUSIVE, strlen(EXCLUSIVE)) != 0) {
         return false;
     }
     keep_set_up(shrink, true);
-    text_init(&line, room, sizeof(room));
+    text_init(&line, buffer, sizeof(buffer));
     text_format(&line, "at 2s isolate holder for %us", outage_s + MARGIN_S);
     add_line(shrink, &line);
     text_format(&line, "run %us", outage_s + 2 * MARGIN_S);

@@ -24,16 +24,16 @@ static void write_candidate(void *context, uint32_t task)
     const struct stall *stall = &narrowing->candidates[task];
     const bool whole = stall->rate_ppm % (PPM / 100) == 0;
     struct shrink *shrink = narrowing->shrink;
-    char room[300];
+    char buffer[300];
     struct text line;
 
-    text_init(&line, room, sizeof(room));
+    text_init(&line, buffer, sizeof(buffer));
     text_format(&line, "at %s stall-threads %.*s %.*s rate=%u%s for %s",
                 scenario_time_text((int64_t)stall->at_us).at, (int)stall->role.len,
                 (const char *)stall->role.at, (int)stall->times.len, (const char *)stall->times.at,
                 (unsigned)(stall->rate_ppm / (whole ? PPM / 100 : 1)), whole ? "%" : "ppm",
                 scenario_time_text((int64_t)stall->for_us).at);
-    shrink_replace_line(shrink, narrowing->at, span_text(room));
+    shrink_replace_line(shrink, narrowing->at, span_text(buffer));
 }
 
 static bool try_candidates(struct narrowing *narrowing)

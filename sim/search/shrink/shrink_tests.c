@@ -70,23 +70,23 @@ static void write_candidate(void *context, uint32_t task)
 {
     const struct round *round = context;
     struct shrink *shrink = round->shrink;
-    char *room = mem_get(&shrink->bump.mem, round->list.len + 1);
+    char *buffer = mem_get(&shrink->bump.mem, round->list.len + 1);
     struct span rest = round->list;
     struct span name;
     struct text kept;
 
-    if (room == NULL) {
+    if (buffer == NULL) {
         shrink->memory_failed = true;
         return;
     }
-    text_init(&kept, room, round->list.len + 1);
+    text_init(&kept, buffer, round->list.len + 1);
     for (uint32_t nth = 0; (name = param_next_word(&rest)).len > 0; nth++) {
         if (nth != round->first + task) {
             text_str(&kept, kept.len == 0 ? "" : ",");
             text_span(&kept, name);
         }
     }
-    shrink_replace_line(shrink, round->at, with_list(shrink, round->at, room));
+    shrink_replace_line(shrink, round->at, with_list(shrink, round->at, buffer));
 }
 
 void shrink_tests(struct shrink *shrink)

@@ -45,12 +45,12 @@ static void split(struct shrink *shrink, uint32_t at, struct words *words)
 
 /* The line with `word` instead of `count` words from `at` on; an empty `word` removes them. */
 static struct span with(struct span line, const struct words *words, uint32_t at, uint32_t count,
-                        struct span word, char *room)
+                        struct span word, char *buffer)
 {
     struct text text;
     bool first = true;
 
-    text_init(&text, room, LINE_ROOM);
+    text_init(&text, buffer, LINE_ROOM);
     if (shrink_is_indented(line)) {
         text_str(&text, "          ");
     }
@@ -75,8 +75,8 @@ static struct span with(struct span line, const struct words *words, uint32_t at
 static bool try_words(struct shrink *shrink, uint32_t line, const struct words *words, uint32_t at,
                       uint32_t count, struct span word)
 {
-    char room[LINE_ROOM];
-    struct span text = with(shrink->text.lines[line], words, at, count, word, room);
+    char buffer[LINE_ROOM];
+    struct span text = with(shrink->text.lines[line], words, at, count, word, buffer);
 
     return text.len > 0 && shrink_try_line(shrink, line, text);
 }
@@ -167,7 +167,7 @@ static bool try_smaller_set(struct shrink *shrink, uint32_t line, const struct w
     size_t from = 1;
 
     for (size_t to = 1; to <= end && has_sign(span_make(set.at, end), ','); to++) {
-        char room[LINE_ROOM];
+        char buffer[LINE_ROOM];
         struct text text;
         struct span rest;
         bool braces;
@@ -175,13 +175,13 @@ static bool try_smaller_set(struct shrink *shrink, uint32_t line, const struct w
         if (to < end && set.at[to] != ',') {
             continue;
         }
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_span(&text, span_make(set.at + 1, from > 1 ? from - 2 : 0));
         text_span(&text, from > 1 ? span_make(set.at + to, end - to)
                                   : text_trim(span_make(set.at + to + 1, end - to - 1)));
         rest = bump_copy(&shrink->bump, span_make(text.at, text.len));
         braces = rest.len > 0 && has_sign(rest, ',');
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, braces ? "{" : "");
         text_span(&text, rest);
         text_span(&text, span_make(set.at + end + !braces, set.len - end - !braces));
@@ -292,11 +292,11 @@ static void quantity_text(struct text *text, const struct quantity *quantity, in
 
 /* The word with another number. */
 static struct span word_with(struct span word, const struct quantity *quantity, int64_t value,
-                             char *room)
+                             char *buffer)
 {
     struct text text;
 
-    text_init(&text, room, 256);
+    text_init(&text, buffer, 256);
     text_span(&text, span_make(word.at, quantity->from));
     quantity_text(&text, quantity, value);
     text_span(&text, span_make(word.at + quantity->to, word.len - quantity->to));
@@ -341,10 +341,10 @@ static uint32_t choices(const struct quantity *quantity, int64_t *values)
 /* The cost of a value: the length of its text. */
 static uint32_t roughness(const struct quantity *quantity, int64_t value)
 {
-    char room[40];
+    char buffer[40];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     quantity_text(&text, quantity, value);
     return (uint32_t)text.len;
 }
@@ -358,7 +358,7 @@ static bool try_quantity(struct shrink *shrink, uint32_t line, uint32_t at,
 
     split(shrink, line, &words);
     for (uint32_t i = 0; i < count && !shrink->stop; i++) {
-        char room[256];
+        char buffer[256];
         struct span word;
         uint32_t old = roughness(quantity, quantity->value);
         uint32_t new = roughness(quantity, values[i]);
@@ -370,7 +370,7 @@ static bool try_quantity(struct shrink *shrink, uint32_t line, uint32_t at,
         if (quantity->is_time && values[i] == 0 && shrink_line(shrink, line)->kind == SCN_CLUSTER) {
             continue;
         }
-        word = word_with(words.at[at], quantity, values[i], room);
+        word = word_with(words.at[at], quantity, values[i], buffer);
         if (word.len > 0 && try_words(shrink, line, &words, at, 1, word)) {
             return true;
         }
@@ -383,13 +383,13 @@ static bool try_range(struct shrink *shrink, uint32_t line, const struct words *
 {
     struct span word = words->at[at];
     size_t from = value_start(word);
-    char room[256];
+    char buffer[256];
 
     for (size_t i = from; i + 2 < word.len; i++) {
         if (word.at[i] == '.' && word.at[i + 1] == '.') {
             struct text text;
 
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_span(&text, span_make(word.at, from));
             text_span(&text, span_make(word.at + i + 2, word.len - i - 2));
             if (!text.cut && try_words(shrink, line, words, at, 1, span_make(text.at, text.len))) {
@@ -466,13 +466,13 @@ static bool shift(struct shrink *shrink, int64_t from_us, int64_t by_us)
         struct words words;
         struct quantity quantity;
         char number[256];
-        char room[LINE_ROOM];
+        char buffer[LINE_ROOM];
 
         spare->lines[i] = line;
         if (time_of(shrink, i, &words, &quantity) && quantity.value >= from_us) {
             struct span word = word_with(words.at[1], &quantity, quantity.value - by_us, number);
 
-            spare->lines[i] = bump_copy(&shrink->bump, with(line, &words, 1, 1, word, room));
+            spare->lines[i] = bump_copy(&shrink->bump, with(line, &words, 1, 1, word, buffer));
         }
     }
     return shrink_try(shrink, spare);

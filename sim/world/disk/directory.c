@@ -105,15 +105,15 @@ void sim_file_link(struct sim *sim, struct sim_store *disk, struct sim_file *fil
     ENSURE(at == disk->count || directory_compare(disk->files[at], file->dir,
                                                   span_make(file->name, file->name_len)) > 0);
     if (disk->count == disk->room) {
-        uint32_t room = disk->room == 0 ? 8 : disk->room * 2;
-        struct sim_file **grown = sim_get(sim, room * sizeof(struct sim_file *));
+        uint32_t capacity = disk->room == 0 ? 8 : disk->room * 2;
+        struct sim_file **grown = sim_get(sim, capacity * sizeof(struct sim_file *));
 
         if (disk->count > 0) {
             memcpy(grown, disk->files, disk->count * sizeof(struct sim_file *));
         }
         sim_put(sim, disk->files, disk->room * sizeof(struct sim_file *));
         disk->files = grown;
-        disk->room = room;
+        disk->room = capacity;
     }
     memmove(&disk->files[at + 1], &disk->files[at], (disk->count - at) * sizeof(struct sim_file *));
     disk->files[at] = file;

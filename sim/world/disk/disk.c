@@ -96,13 +96,13 @@ static void disk_reserve(struct sim *sim, struct sim_file *file, uint64_t size)
 {
     ENSURE(file->size <= file->room);
     if (size > file->room) {
-        uint64_t room = file->room == 0 ? DISK_ROOM_FIRST : file->room;
+        uint64_t capacity = file->room == 0 ? DISK_ROOM_FIRST : file->room;
         uint8_t *grown;
 
-        while (room < size) {
-            room *= 2;
+        while (capacity < size) {
+            capacity *= 2;
         }
-        grown = mem_region_get_bare(sim->mem, room);
+        grown = mem_region_get_bare(sim->mem, capacity);
         if (grown == NULL) {
             sim_full(sim);
         }
@@ -111,7 +111,7 @@ static void disk_reserve(struct sim *sim, struct sim_file *file, uint64_t size)
         }
         sim_put(sim, file->at, file->room);
         file->at = grown;
-        file->room = room;
+        file->room = capacity;
     }
 }
 

@@ -123,10 +123,10 @@ static void entries_rename(struct sim *sim, struct sim_store *disk, struct sim_f
     const struct sim_file old = *file;
 
     while (file != NULL) {
-        char room[SIM_FILE_NAME_MAX + 1];
+        char buffer[SIM_FILE_NAME_MAX + 1];
         struct text path;
 
-        text_init(&path, room, sizeof(room));
+        text_init(&path, buffer, sizeof(buffer));
         text_span(&path, to);
         text_str(&path, file->name + old.name_len);
         if (path.cut) {
@@ -389,14 +389,14 @@ void sim_entries_settle(struct sim *sim, struct sim_store *disk, uint64_t until_
 
 static void file_set_entry(struct sim_file *file, const struct entry *entry)
 {
-    char room[SIM_FILE_NAME_MAX + 1];
+    char buffer[SIM_FILE_NAME_MAX + 1];
     struct text name;
 
     file->inode->folder = entry->folder;
     if (entry->folder != NULL) {
-        text_init(&name, room, sizeof(room));
+        text_init(&name, buffer, sizeof(buffer));
         text_format(&name, "%s%s", entry->name, is_folder(file) ? "/" : "");
-        sim_file_name(file, room, (uint32_t)name.len);
+        sim_file_name(file, buffer, (uint32_t)name.len);
     }
 }
 
@@ -435,13 +435,13 @@ static void files_link_all(struct sim *sim, struct sim_store *disk, const struct
         for (uint64_t i = ring_count(files); i-- > 0;) {
             struct sim_file *file = *(struct sim_file **)ring_at(files, i);
             const struct sim_file *folder = file->inode->folder;
-            char room[SIM_FILE_NAME_MAX + 1];
+            char buffer[SIM_FILE_NAME_MAX + 1];
             struct text path;
 
             if (folder == NULL || (!folder->linked && folder != disk->cache->roots[file->dir])) {
                 continue;
             }
-            text_init(&path, room, sizeof(room));
+            text_init(&path, buffer, sizeof(buffer));
             text_format(&path, "%s%s", folder->linked ? folder->name : "", file->name);
             if (path.cut) {
                 entries_too_long(sim);

@@ -38,13 +38,13 @@ void sim_want_losses(struct sim *sim, struct sim_losses losses)
 void sim_report_loss(const struct sim *sim, const struct sim_process *p,
                      const struct sim_file *file, const char *words)
 {
-    char room[SIM_FILE_NAME_MAX + 100];
+    char buffer[SIM_FILE_NAME_MAX + 100];
     struct text text;
 
     if (sim->losses.call != NULL) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "%.*s %s", (int)file->name_len, file->name, words);
-        sim->losses.call(sim->losses.context, p->index, span_text(room));
+        sim->losses.call(sim->losses.context, p->index, span_text(buffer));
     }
 }
 
@@ -248,17 +248,17 @@ static uint64_t loss_early_length(uint64_t length, const struct loss_redo *redos
 /* Sets `unallocated`. Returns true if the journal has lost a length or blocks of the file. */
 static bool loss_unallocate(struct loss_redo *redos, uint64_t count)
 {
-    uint64_t room = UINT64_MAX;
+    uint64_t capacity = UINT64_MAX;
 
     for (uint64_t i = 0; i < count; i++) {
         const uint64_t end = redos[i].offset + redos[i].len;
 
-        room = redos[i].undone && redos[i].allocated < room ? redos[i].allocated : room;
-        if (end > room) {
-            redos[i].unallocated = redos[i].offset < room ? end - room : redos[i].len;
+        capacity = redos[i].undone && redos[i].allocated < capacity ? redos[i].allocated : capacity;
+        if (end > capacity) {
+            redos[i].unallocated = redos[i].offset < capacity ? end - capacity : redos[i].len;
         }
     }
-    return room != UINT64_MAX;
+    return capacity != UINT64_MAX;
 }
 
 /* The number of writes up to the last length that the journal has kept. */
@@ -343,7 +343,7 @@ static void loss_report(const struct sim *sim, const struct sim_process *p,
     unsigned long long written = 0;
     unsigned long long kept = 0;
     bool uncut = false;
-    char room[80];
+    char buffer[80];
     struct text words;
 
     for (uint64_t i = 0; i < count; i++) {
@@ -352,9 +352,9 @@ static void loss_report(const struct sim *sim, const struct sim_process *p,
         kept += redos[i].truncates ? 0 : redos[i].kept;
     }
     if (kept < written) {
-        text_init(&words, room, sizeof(room));
+        text_init(&words, buffer, sizeof(buffer));
         text_format(&words, "lost %llu of %llu unsynced bytes", written - kept, written);
-        sim_report_loss(sim, p, file, room);
+        sim_report_loss(sim, p, file, buffer);
     }
     if (uncut) {
         sim_report_loss(sim, p, file, "lost its truncation");

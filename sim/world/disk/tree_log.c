@@ -56,13 +56,13 @@ static void become_removal(struct change *change, struct sim_file *file, struct 
 static void leave_old_name(struct sim *sim, struct change *change)
 {
     const struct sim_file *folder = change->from.folder;
-    char room[SIM_FILE_NAME_MAX + 1];
+    char buffer[SIM_FILE_NAME_MAX + 1];
     struct sim_file *link;
     struct text path;
 
-    text_init(&path, room, sizeof(room));
+    text_init(&path, buffer, sizeof(buffer));
     text_format(&path, "%s%s", folder->linked ? folder->name : "", change->from.name);
-    link = sim_file_make(sim, change->file->dir, span_text(path.cut ? change->from.name : room));
+    link = sim_file_make(sim, change->file->dir, span_text(path.cut ? change->from.name : buffer));
     link->entry_durable = true;
     link->refs++;
     link->inode = sim_get_zero(sim, sizeof(*link->inode));

@@ -104,16 +104,17 @@ void sim_tcp_retry_dial(struct sim *sim, struct sim_conn *conn, uint32_t side)
 
 int64_t sim_tcp_backlog_room(const struct sim_process *p, const struct sim_conn *conn)
 {
-    int64_t room = p->program->backlog_room(p->program, (uint16_t)conn->port, conn->ends[0].port);
+    int64_t capacity =
+        p->program->backlog_room(p->program, (uint16_t)conn->port, conn->ends[0].port);
 
     /* The host of a paused program completes handshakes of which the program knows nothing. */
     for (struct list *at = p->ends.next; p->paused && at != &p->ends; at = at->next) {
         uint32_t side;
         const struct sim_conn *other = sim_conn_of(LIST_ITEM(at, struct sim_end, link), &side);
 
-        room -= side == 1 && !other->ends[1].usable && other->port == conn->port ? 1 : 0;
+        capacity -= side == 1 && !other->ends[1].usable && other->port == conn->port ? 1 : 0;
     }
-    return room;
+    return capacity;
 }
 
 /* ---- giving up ---- */

@@ -22,13 +22,13 @@ struct holdings {
 static void compare(struct zk_run *zk, uint32_t process, const char *what, uint64_t counted,
                     uint64_t held)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (counted == held) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s counts %" PRIu64 "%s against its budget, but holds %" PRIu64,
                 sim_name(zk->run->sim, process), counted, what, held);
     zk_fail(zk, ZK_CHECK_BUDGETS, &text);
@@ -110,13 +110,13 @@ static void check_connections(struct zk_run *zk, uint32_t process,
 static void check_work(struct zk_run *zk, uint32_t process, const struct connections *connections)
 {
     uint64_t limit = connections->options.step_work;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (connections->work.most <= STEP_PIECES * (limit + WORK_WATCH)) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s has done %llu units of work in one step, with terrarium.stepWork=%llu",
                 sim_name(zk->run->sim, process), (unsigned long long)connections->work.most,
                 (unsigned long long)limit);

@@ -60,7 +60,7 @@ static void check_final(struct zk_run *zk, uint32_t process, const struct server
     uint64_t least_us = REMOVAL_US + 2 * config_us(zk->config.container_check_ms);
     uint64_t healthy_us = zk_commits_calm_us(zk, process);
     struct bytes path;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (view->role != ROLE_LEADING && view->role != ROLE_STANDALONE) {
@@ -72,7 +72,7 @@ static void check_final(struct zk_run *zk, uint32_t process, const struct server
         if (is_left_over(zk, node, least_us, healthy_us)) {
             bytes_init(&path, zk->run->mem);
             node_path(node, true, &path);
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "%s is the leader, but has not removed the container ",
                         sim_name(zk->run->sim, process));
             text_quoted(&text, bytes_span(&path));

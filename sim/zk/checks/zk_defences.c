@@ -31,13 +31,13 @@ static struct rejoins *rejoins_of(const struct zk_run *zk, uint32_t process)
 /* A Byzantine node's message must never make another process halt. */
 static void on_halt(struct zk_run *zk, const struct sim_event *event)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (guest_set_count(&zk->run->liars) == 0) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s exits: ", sim_name(zk->run->sim, event->process));
     text_span(&text, event->effect->bytes);
     zk_fail(zk, ZK_CHECK_NO_EXIT, &text);
@@ -75,14 +75,14 @@ static uint32_t find_blamed(const struct zk_run *zk, const struct effect *effect
 static void on_peer_faulty(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     uint32_t blamed = find_blamed(zk, effect);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     zk_meets(zk, ZK_CHECK_BLAME, blamed != SIM_NONE && !guest_lies(zk->run, process));
     if (blamed == SIM_NONE || guest_lies(zk->run, blamed) || guest_lies(zk->run, process)) {
         return;
     }
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_format(&text, " names the honest server %s as faulty: ", sim_name(zk->run->sim, blamed));
     text_span(&text, effect->bytes);
     zk_fail(zk, ZK_CHECK_BLAME, &text);
@@ -95,7 +95,7 @@ static void count_rejoin(struct zk_run *zk, uint32_t process)
     const struct zk_server *server = &zk->servers[process];
     struct rejoins *rejoins = rejoins_of(zk, process);
     uint64_t now_us = sim_now(zk->run->sim);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (server->role != ROLE_FOLLOWING && server->role != ROLE_OBSERVING) {
@@ -110,7 +110,7 @@ static void count_rejoin(struct zk_run *zk, uint32_t process)
     if (++rejoins->count <= REJOINS_MAX) {
         return;
     }
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_str(&text, " has joined and left ");
     zk_text_server(zk, &text, server->follows);
     text_format(&text, " %u times within %u s", rejoins->count, REJOINS_PERIOD_US / 1000000u);
@@ -142,12 +142,12 @@ static void on_retired(struct zk_run *zk, uint32_t process, const struct effect 
 static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     const struct rejoins *rejoins = rejoins_of(zk, process);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     (void)effect;
     if (rejoins->contradicted) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_str(&text, " rejoins with the snapshot at zxid ");
         zk_text_zxid(&text, rejoins->snapshot_zxid);
         text_str(&text, ", which the next proposal has contradicted");

@@ -12,13 +12,13 @@ static bool is_program(const struct zk_run *zk, uint32_t process)
 
 static void digest_fail(struct zk_run *zk, uint32_t process, int64_t zxid, uint32_t other)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, ", but its tree differs from that of %s at the same zxid",
                 other == SIM_NONE ? "the set-up lines" : sim_name(zk->run->sim, other));
-    zk_fail_zxid(zk, ZK_CHECK_DIGEST, process, " is at zxid ", zxid, room);
+    zk_fail_zxid(zk, ZK_CHECK_DIGEST, process, " is at zxid ", zxid, buffer);
 }
 
 static void digest_check(struct zk_run *zk, struct zk_txn *txn, uint32_t process, uint64_t digest)
@@ -69,13 +69,13 @@ static void after_apply(struct zk_run *zk, uint32_t process, const struct effect
 static void on_mismatch(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     int64_t zxid = (int64_t)effect->a;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (zk->wrong_digest || guest_set_count(&zk->run->liars) > 0) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s has a digest mismatch at zxid ", sim_name(zk->run->sim, process));
     zk_text_zxid(&text, zxid);
     text_str(&text, ": its tree does not match the digest in the transaction");

@@ -369,7 +369,7 @@ bool zk_disconnects_was_named(const struct zk_run *zk, const struct zk_client *c
 static void check_reason(struct zk_run *zk, const struct zk_client *client, enum reason reason)
 {
     const uint32_t process = client->conn.server;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct subject it;
     const char *doubt;
     struct text text;
@@ -380,7 +380,7 @@ static void check_reason(struct zk_run *zk, const struct zk_client *client, enum
     if (doubt == NULL) {
         return;
     }
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_format(&text, " disconnects %s with the reason `%s`, although %s",
                 sim_name(zk->run->sim, client->process), reason_code(reason), doubt);
     zk_fail(zk, ZK_CHECK_IN_TURN, &text);

@@ -13,7 +13,7 @@ static void on_replace(struct zk_run *zk, const struct sim_event *event)
     const struct effect *effect = event->effect;
     const uint32_t process = event->process;
     struct server_view view;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (effect->dir == DIR_CONF || !zk_is_server(zk, process) || !zk->servers[process].serving ||
@@ -24,7 +24,7 @@ static void on_replace(struct zk_run *zk, const struct sim_event *event)
     if (effect->no_barrier == 1) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s serves clients, but is blocked until ", sim_name(zk->run->sim, process));
     text_span(&text, effect->name);
     text_str(&text, " is durable");

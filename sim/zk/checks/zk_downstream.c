@@ -32,10 +32,10 @@ static struct downstream_server *downstream_of(const struct zk_run *zk, uint32_t
 
 static void fail(struct zk_run *zk, uint32_t process, const char *what)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_str(&text, what);
     zk_fail(zk, ZK_CHECK_LEADER_KEPT, &text);
 }

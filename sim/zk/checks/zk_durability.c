@@ -141,7 +141,7 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
     const struct durability_server *disk = durability_server_of(zk, process);
     int64_t zxid = (int64_t)effect->b;
     int64_t epoch = (int64_t)effect->c;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (zk_servers_stores_nothing(zk, process)) {
@@ -153,7 +153,7 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
              ? !zk_ledger_contains(&zk->ledger, server->durable, zxid)
              : zxid != server->durable) ||
         epoch != server->current_durable) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_format(&text, " acknowledges epoch %" PRId64 " with zxid ", epoch);
         zk_text_zxid(&text, zxid);
         text_format(&text, ", but its disk has epoch %" PRId64 " and zxid ",
@@ -163,7 +163,7 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
     }
     /* A promise binds only acknowledgements that count for a quorum. */
     if (epoch < server->accepted_durable && !zk_is_observer(zk, process)) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_format(&text,
                     " follows a leader older than its acceptedEpoch, going back from epoch %" PRId64
                     " to %" PRId64,
@@ -173,7 +173,7 @@ static void on_sync_done(struct zk_run *zk, uint32_t process, const struct effec
     /* A transaction of the epoch on disk proves that everything the epoch began with is there. */
     if (disk->raised && zxid_epoch(disk->current_with) < epoch &&
         !zk_ledger_contains(&zk->ledger, disk->current_with, zxid)) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_format(&text, " set currentEpoch to %" PRId64 " with only zxid ", epoch);
         zk_text_zxid(&text, disk->current_with);
         text_str(&text, " on its disk, but the epoch begins with ");
@@ -229,10 +229,10 @@ static void on_commit(struct zk_run *zk, uint32_t process, const struct effect *
 static void fail_at_risk(struct zk_run *zk, uint64_t lacking)
 {
     const char *between = "";
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "the committed zxid ");
     zk_text_zxid(&text, zk->ledger.committed);
     text_str(&text, " is at risk, because a quorum does not have it on disk: ");
@@ -285,12 +285,12 @@ static void after_snapshot(struct zk_run *zk, uint32_t process, const struct eff
 static void check_intact(struct zk_run *zk, uint32_t process, const struct server_view *view)
 {
     const struct zk_server *server = &zk->servers[process];
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (!view->trusted && server->had_all && !server->may_lose &&
         guest_set_count(&zk->run->liars) == 0) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_str(&text,
                  " reports that it has lost data, although no fault has corrupted its files");
         zk_fail(zk, ZK_CHECK_RECOVERY, &text);
@@ -309,7 +309,7 @@ static bool keeps_promises(const struct zk_run *zk, uint32_t process)
 static void check_promised(struct zk_run *zk, uint32_t process, int64_t zxid)
 {
     const struct zk_server *server = &zk->servers[process];
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (!keeps_promises(zk, process)) {
@@ -330,7 +330,7 @@ static void check_promised(struct zk_run *zk, uint32_t process, int64_t zxid)
     }
     if (!zk_ledger_contains(&zk->ledger, zxid, server->promised) &&
         !zk_ledger_contains(&zk->ledger, server->pledged, server->promised)) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_str(&text, " had acknowledged up to zxid ");
         zk_text_zxid(&text, server->promised);
         text_str(&text, ", but restarts with zxid ");

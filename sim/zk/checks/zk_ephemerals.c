@@ -120,7 +120,7 @@ static void on_session_closed(struct zk_run *zk, uint32_t process, const struct 
 {
     int64_t session = (int64_t)effect->a;
     struct server_view view;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (effect->b > 0) {
@@ -130,7 +130,7 @@ static void on_session_closed(struct zk_run *zk, uint32_t process, const struct 
         tree_ephemeral_first(view.tree, session) == NULL) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s has closed session ", sim_name(zk->run->sim, process));
     zk_text_session(zk, &text, session);
     text_str(&text, ", but still has one of its ephemeral nodes");
@@ -182,7 +182,7 @@ static void check_ephemeral(struct zk_run *zk, uint32_t process, const struct se
     const struct node *node = tree_find(view->tree, ephemeral->path);
     int64_t now = tree_zxid(view->tree);
     bool wanted;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (session == NULL || op->zxid > now || !zk_ledger_contains(&zk->ledger, now, op->zxid)) {
@@ -193,7 +193,7 @@ static void check_ephemeral(struct zk_run *zk, uint32_t process, const struct se
     if ((node != NULL && node_owner(node) == op->session) == wanted) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s at zxid ", sim_name(zk->run->sim, process));
     zk_text_zxid(&text, now);
     text_str(&text,

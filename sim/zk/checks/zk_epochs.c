@@ -15,10 +15,10 @@
 static void epoch_fail(struct zk_run *zk, uint32_t process, const char *what, int64_t from,
                        int64_t to)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_format(&text, "%s%" PRId64 " to %" PRId64, what, from, to);
     zk_fail(zk, ZK_CHECK_EPOCHS, &text);
 }
@@ -38,7 +38,7 @@ static void check_announced(struct zk_run *zk, uint32_t process, int64_t number)
 {
     const struct zk_server *server = &zk->servers[process];
     const struct zk_epoch *epoch = zk_ledger_epoch(&zk->ledger, number);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (server->role == ROLE_LEADING || server->role == ROLE_LOADING ||
@@ -46,7 +46,7 @@ static void check_announced(struct zk_run *zk, uint32_t process, int64_t number)
         is_overlapped(zk, zk_leader_of(zk, process), number)) {
         return;
     }
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_format(&text, " receives the new epoch %" PRId64 " from ", number);
     zk_text_server(zk, &text, server->follows);
     text_str(&text, ", which has not accepted that epoch itself");
@@ -96,12 +96,12 @@ static void after_recovered(struct zk_run *zk, uint32_t process, const struct ef
 static void check_led(struct zk_run *zk, uint32_t process, int64_t number)
 {
     const struct zk_epoch *epoch = zk_ledger_epoch(&zk->ledger, number);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     zk_meets(zk, zk_fork_check(zk, ZK_CHECK_ONE_LEADER), true);
     if (epoch != NULL && epoch->is_led && epoch->leader != process) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_format(&text, " leads epoch %" PRId64 ", which %s has led already", number,
                     sim_name(zk->run->sim, epoch->leader));
         zk_fail(zk, zk_fork_check(zk, ZK_CHECK_ONE_LEADER), &text);
@@ -112,7 +112,7 @@ static void check_led(struct zk_run *zk, uint32_t process, int64_t number)
  * not follow an older leader any more. */
 static void check_promises(struct zk_run *zk, uint32_t process, int64_t epoch)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
     uint64_t bits = 0;
 
@@ -122,7 +122,7 @@ static void check_promises(struct zk_run *zk, uint32_t process, int64_t epoch)
     if (zk_has_quorum_for(zk, bits, zk->servers[process].durable)) {
         return;
     }
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_format(&text, " proceeds as the leader of epoch %" PRId64 ", which no quorum has accepted",
                 epoch);
     zk_fail(zk, ZK_CHECK_EPOCHS, &text);
@@ -151,7 +151,7 @@ static void on_sync_choice(struct zk_run *zk, uint32_t leader, const struct effe
     uint32_t learner = zk_process(zk, (int64_t)effect->a);
     int64_t zxid = (int64_t)effect->c;
     struct server_view view;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (learner == SIM_NONE || zxid_counter(zxid) == 0 || !zk_view(zk, leader, &view)) {
@@ -161,7 +161,7 @@ static void on_sync_choice(struct zk_run *zk, uint32_t leader, const struct effe
     if (effect->b != SYNC_DIFF || zk_ledger_contains(&zk->ledger, view.last_zxid, zxid)) {
         return;
     }
-    zk_text_begin(zk, &text, room, leader);
+    zk_text_begin(zk, &text, buffer, leader);
     text_str(&text, ", whose history ends with ");
     zk_text_zxid(&text, view.last_zxid);
     text_format(&text, ", sends DIFF to %s, which has ", sim_name(zk->run->sim, learner));
@@ -172,10 +172,10 @@ static void on_sync_choice(struct zk_run *zk, uint32_t leader, const struct effe
 static void established_fail(struct zk_run *zk, uint32_t process, enum zk_check check,
                              int64_t number, int64_t zxid, const char *what)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_format(&text, " begins epoch %" PRId64 " with zxid ", number);
     zk_text_zxid(&text, zxid);
     text_str(&text, what);
@@ -226,14 +226,14 @@ static void after_established(struct zk_run *zk, uint32_t process, const struct 
         zk_meets(zk, zk_fork_check(zk, ZK_CHECK_COMMITTED_KEPT), true);
     }
     if (!zk_ledger_contains(&zk->ledger, zxid, zk->ledger.committed)) {
-        char room[80];
+        char buffer[80];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, ", but does not have the committed zxid ");
         zk_text_zxid(&text, zk->ledger.committed);
         established_fail(zk, process, zk_fork_check(zk, ZK_CHECK_COMMITTED_KEPT), number, zxid,
-                         room);
+                         buffer);
     }
 }
 

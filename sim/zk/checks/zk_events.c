@@ -91,10 +91,10 @@ static bool is_checked(const struct zk_run *zk)
 static void report(struct zk_run *zk, enum zk_check check, const struct zk_client *client,
                    const struct zk_heard *event, const char *verb, const char *why)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s %s the watch event %s ", sim_name(zk->run->sim, client->process), verb,
                 zk_event_name(event->type));
     text_quoted(&text, event->path);

@@ -106,7 +106,7 @@ static bool may_be_hidden(const struct zk_run *zk, int64_t zxid)
 static void check_has(struct zk_run *zk, uint32_t process, struct witness now, uint32_t witness,
                       struct witness before)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (now.epoch <= before.epoch || before.zxid == 0 || guest_lies(zk->run, witness)) {
@@ -116,7 +116,7 @@ static void check_has(struct zk_run *zk, uint32_t process, struct witness now, u
     if (may_be_hidden(zk, before.zxid) || zk_ledger_contains(&zk->ledger, now.zxid, before.zxid)) {
         return;
     }
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_format(&text, "%s%" PRId64 " without zxid ",
                 zk_is_server(zk, process) ? " serves epoch " : " has written in epoch ", now.epoch);
     zk_text_zxid(&text, before.zxid);
@@ -130,14 +130,14 @@ static void check_tree(struct zk_run *zk, uint32_t process, const struct server_
 {
     struct witness now = {tree_zxid(view->tree), zk->servers[process].serves_epoch};
     const struct zk_txn *txn = zk_ledger_find(&zk->ledger, now.zxid);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (!zk_has_faulty_server(zk)) {
         return;
     }
     if (zk_is_mislabelled(zk, process, now.zxid)) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_str(&text, " serves clients at zxid ");
         zk_text_zxid(&text, now.zxid);
         text_str(&text, ", but its snapshot has the tree of another zxid");
@@ -177,13 +177,13 @@ static void on_ok(struct zk_run *zk, uint32_t process, const struct effect *effe
 static void check_gap(struct zk_run *zk, uint32_t process, int64_t skipped)
 {
     const struct zk_txn *txn = zk_ledger_find(&zk->ledger, skipped);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (txn == NULL || !txn->served || may_be_hidden(zk, skipped) || !zk_has_faulty_server(zk)) {
         return;
     }
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_str(&text, " skips zxid ");
     zk_text_zxid(&text, skipped);
     text_format(&text, ", which was served as committed by %s",

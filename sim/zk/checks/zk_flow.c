@@ -33,10 +33,10 @@ static const struct connections *connections_of(const struct zk_run *zk, uint32_
 static void fail(struct zk_run *zk, uint32_t process, const char *does, int64_t session,
                  const char *what)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s %s session ", sim_name(zk->run->sim, process), does);
     zk_text_session(zk, &text, session);
     text_str(&text, what);

@@ -11,9 +11,10 @@
 
 #define MD5_BYTES 16u
 
-void zk_identity_text_begin(const struct zk_run *zk, struct text *text, char *room, uint32_t client)
+void zk_identity_text_begin(const struct zk_run *zk, struct text *text, char *buffer,
+                            uint32_t client)
 {
-    text_init(text, room, ZK_WORDS_MAX);
+    text_init(text, buffer, ZK_WORDS_MAX);
     text_format(text, "%s: ", sim_name(zk->run->sim, zk->clients[client].process));
 }
 
@@ -278,10 +279,10 @@ static void on_request(struct zk_run *zk, uint32_t index, struct span frame)
 
 static void report(struct zk_run *zk, uint32_t index, const char *what, struct span name)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    zk_identity_text_begin(zk, &text, room, index);
+    zk_identity_text_begin(zk, &text, buffer, index);
     text_str(&text, what);
     text_quoted(&text, name);
     zk_identity_fail(zk, &text,

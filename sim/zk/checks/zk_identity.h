@@ -66,8 +66,8 @@ static inline struct zk_identity *zk_identity_of(const struct zk_run *zk)
 void zk_identity_on_record(struct zk_run *zk, const struct sim_event *event);
 /* Must a server close the client's connection because it has not logged in? */
 bool zk_identity_is_refused(const struct zk_run *zk, const struct zk_client *client);
-/* Begin the message of a violation with the client's name. `room` has ZK_WORDS_MAX bytes. */
-void zk_identity_text_begin(const struct zk_run *zk, struct text *text, char *room,
+/* Begin the message of a violation with the client's name. `buffer` has ZK_WORDS_MAX bytes. */
+void zk_identity_text_begin(const struct zk_run *zk, struct text *text, char *buffer,
                             uint32_t client);
 /* End it with the users that the connection has proved, and report it. */
 void zk_identity_fail(struct zk_run *zk, struct text *text, uint32_t users);

@@ -26,7 +26,7 @@ static void check_part(struct zk_run *zk, const struct zk_ask *op, const struct 
         code == ZK_OK ? zk_identity_of(zk)->proved[op->login.connection] : op->login.confirmed;
     struct zk_need need = need_of(zk, *part);
     enum zk_grant grant = grant_at(zk, need, zxid, users);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (code == ZK_NOAUTH && grant != ZK_UNDECIDED) {
@@ -36,7 +36,7 @@ static void check_part(struct zk_run *zk, const struct zk_ask *op, const struct 
                       : code != ZK_NOAUTH || grant != ZK_GRANTED) {
         return;
     }
-    zk_identity_text_begin(zk, &text, room, op->client);
+    zk_identity_text_begin(zk, &text, buffer, op->client);
     text_format(&text, "%s ", zk_op_name(part->op));
     text_quoted(&text, part->path);
     text_format(&text, "%s, although the ACL of ",
@@ -67,14 +67,14 @@ static bool is_replaced(struct zk_run *zk, const struct zk_commit *commit,
 static void check_write(struct zk_run *zk, const struct zk_commit *commit, const struct zk_ask *op)
 {
     const struct zk_call *call = op->call;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (call->part_count == 0 || commit->part_count != call->part_count) {
         return;
     }
     if (zk_identity_of(zk)->enforced && zk_identity_of(zk)->proved[op->login.connection] == 0) {
-        zk_identity_text_begin(zk, &text, room, op->client);
+        zk_identity_text_begin(zk, &text, buffer, op->client);
         text_format(&text, "a login is required, but its %s is committed", zk_op_name(op->op));
         zk_identity_fail(zk, &text, 0);
     }
@@ -95,14 +95,14 @@ static void check_write(struct zk_run *zk, const struct zk_commit *commit, const
 static void check_expansion(struct zk_run *zk, const struct zk_ask *op, struct acl_list stored)
 {
     uint32_t proved = zk_identity_of(zk)->proved[op->login.connection];
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
     struct acl entry;
 
     while (!op->login.names_user && acl_next(&stored, &entry)) {
         if (span_is(entry.scheme, "sasl") &&
             (zk_access_user(&zk_identity_of(zk)->access, entry.id) & proved) == 0) {
-            zk_identity_text_begin(zk, &text, room, op->client);
+            zk_identity_text_begin(zk, &text, buffer, op->client);
             text_str(&text, "the scheme auth in its ACL is stored as the SASL user ");
             text_quoted(&text, entry.id);
             zk_identity_fail(zk, &text, proved);
@@ -176,7 +176,7 @@ void zk_identity_event(struct zk_run *zk, uint32_t client, const struct wire_eve
     const struct zk_txn *txn = zxid > 0 ? zk_ledger_find(&zk->ledger, zxid) : NULL;
     uint32_t proved = zk_identity_of(zk)->proved[zk_identity_of(zk)->clients[client].place];
     struct zk_need need;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     /* Within a multi, a znode can have an ACL that it has at no zxid. */
@@ -186,7 +186,7 @@ void zk_identity_event(struct zk_run *zk, uint32_t client, const struct wire_eve
     }
     need = need_of(zk, (struct zk_part){.op = OP_GET_DATA, .path = zk_copy(zk, event->path)});
     if (grant_at(zk, need, event->type == EVENT_DELETED ? zxid - 1 : zxid, proved) == ZK_DENIED) {
-        zk_identity_text_begin(zk, &text, room, client);
+        zk_identity_text_begin(zk, &text, buffer, client);
         text_str(&text, "it receives a watch event for ");
         text_quoted(&text, event->path);
         text_str(&text, ", whose ACL does not let it read");

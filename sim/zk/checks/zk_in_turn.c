@@ -86,7 +86,7 @@ static void on_state(struct zk_run *zk, uint32_t process, const struct effect *e
     const struct zk_client *client = zk_client_of(zk, process);
     const bool closed = in_turn_client_of(zk, client)->closed;
     const char *although;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     in_turn_client_of(zk, client)->closed = false;
@@ -100,7 +100,7 @@ static void on_state(struct zk_run *zk, uint32_t process, const struct effect *e
     } else {
         return;
     }
-    zk_text_begin(zk, &text, room, client->process);
+    zk_text_begin(zk, &text, buffer, client->process);
     text_format(&text, " has lost its connection to %s, although that server %s",
                 sim_name(zk->run->sim, client->server), although);
     zk_fail(zk, ZK_CHECK_IN_TURN, &text);
@@ -109,14 +109,14 @@ static void on_state(struct zk_run *zk, uint32_t process, const struct effect *e
 /* A client disconnects from its server because it rejects a response. */
 static void on_refused(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (zk_client_of(zk, process) == NULL || guest_set_count(&zk->run->liars) > 0 ||
         zk->record_dropped) {
         return;
     }
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_str(&text, " rejects a message from its server: ");
     text_span(&text, effect->bytes);
     zk_fail(zk, ZK_CHECK_IN_TURN, &text);

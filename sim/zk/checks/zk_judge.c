@@ -7,10 +7,10 @@
 
 static void on_finding(struct zk_run *zk, const struct zk_finding *finding)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, zk_promise_name(finding->promise));
     text_str(&text, ": ");
     text_span(&text, finding->why);

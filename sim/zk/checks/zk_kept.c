@@ -34,10 +34,10 @@ static struct kept_server *kept_server_of(const struct zk_run *zk, uint32_t proc
 static void kept_fail(struct zk_run *zk, uint32_t process, const char *does, int64_t zxid,
                       const char *what)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_str(&text, does);
     zk_text_zxid(&text, zxid);
     text_str(&text, what);

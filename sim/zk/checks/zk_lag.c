@@ -14,10 +14,10 @@
 
 static void lag_fail(struct zk_run *zk, uint32_t process, const char *what, struct span detail)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_str(&text, what);
     text_span(&text, detail);
     zk_fail(zk, ZK_CHECK_BUDGETS, &text);

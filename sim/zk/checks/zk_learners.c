@@ -21,13 +21,13 @@ bool zk_must_keep_leader(const struct zk_run *zk, uint32_t process)
 static void check_leader_kept(struct zk_run *zk, uint32_t process)
 {
     uint32_t leader = zk_leader_of(zk, process);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (!zk_must_keep_leader(zk, process)) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text,
                 "%s stops following %s, although that server is still the leader and there was no "
                 "recent fault",
@@ -66,13 +66,13 @@ static void check_not_byzantine(struct zk_run *zk, uint32_t process, int64_t oth
                                 const enum reason *reasons)
 {
     enum reason reason = reason_of(why);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     zk_meets(zk, ZK_CHECK_LEADER_KEPT, true);
     for (; *reasons != REASON_NONE; reasons++) {
         if (reason == *reasons) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "%s disconnects from ", sim_name(zk->run->sim, process));
             zk_text_server(zk, &text, other);
             text_str(&text, " because of a protocol error, although no process is Byzantine: ");

@@ -79,13 +79,13 @@ static void on_apply(struct zk_run *zk, uint32_t process, const struct effect *e
         zk_meets(zk, ZK_CHECK_AGREEMENT, !zk_has_faulty_server(zk));
     }
     if (server->applied >= 0 && before >= 0 && before != server->applied) {
-        char room[80];
+        char buffer[80];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, " out of order, directly after ");
         zk_text_zxid(&text, server->applied);
-        zk_fail_zxid(zk, ZK_CHECK_PREFIX, process, " applies zxid ", zxid, room);
+        zk_fail_zxid(zk, ZK_CHECK_PREFIX, process, " applies zxid ", zxid, buffer);
     }
 }
 
@@ -93,7 +93,7 @@ static void on_apply(struct zk_run *zk, uint32_t process, const struct effect *e
 static void check_served(struct zk_run *zk, uint32_t process, const struct zk_txn *txn,
                          uint64_t hash)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (!txn->served || !zk_has_faulty_server(zk)) {
@@ -101,7 +101,7 @@ static void check_served(struct zk_run *zk, uint32_t process, const struct zk_tx
     }
     zk_meets(zk, ZK_CHECK_AGREEMENT, true);
     if (txn->served_hash != hash) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_str(&text, " serves a different transaction at zxid ");
         zk_text_zxid(&text, txn->zxid);
         text_format(&text, " than %s did", sim_name(zk->run->sim, txn->served_by));
@@ -134,14 +134,14 @@ static void after_apply(struct zk_run *zk, uint32_t process, const struct effect
 static void after_serving(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     int64_t zxid = (int64_t)effect->c;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (zxid_counter(zxid) != 0 && !zk->standalone) {
         zk_meets(zk, ZK_CHECK_PREFIX, true);
     }
     if (!zk_ledger_contains(&zk->ledger, zk->ledger.committed, zxid) && !zk->standalone) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_str(&text, " serves clients at zxid ");
         zk_text_zxid(&text, zxid);
         text_str(&text, ", which is not committed");

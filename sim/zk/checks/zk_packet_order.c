@@ -254,7 +254,7 @@ static void order_from_leader(struct zk_run *zk, const struct sim_event *event,
 {
     struct zk_stream *stream = order_stream(zk, event->process, event->peer);
     const char *rule;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (packet->type == PACKET_LEADERINFO) {
@@ -270,7 +270,7 @@ static void order_from_leader(struct zk_run *zk, const struct sim_event *event,
     if (rule == NULL || order_xid_was_reused(zk, &stream->overtaker)) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s sends %s a %s that an Apache server could not handle: %s",
                 sim_name(zk->run->sim, event->process), sim_name(zk->run->sim, event->peer),
                 wire_packet_name(packet->type), rule);

@@ -73,10 +73,10 @@ static bool shares_password(const struct config *initiator, const struct config 
 static void fail(struct zk_run *zk, const struct sim_event *event, const char *what,
                  const char *why)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s sends %s to %s, %s", sim_name(zk->run->sim, event->process), what,
                 sim_name(zk->run->sim, event->peer), why);
     zk_fail(zk, ZK_CHECK_PEER_IDENTITY, &text);

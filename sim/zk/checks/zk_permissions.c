@@ -45,10 +45,10 @@ bool zk_permissions_hide(const struct zk_run *zk, const struct zk_client *client
 static void report(struct zk_run *zk, const struct zk_ask *op, const struct zk_part *part,
                    const char *what)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s: %s ", sim_name(zk->run->sim, zk->clients[op->client].process),
                 zk_op_name(part->op));
     text_quoted(&text, part->path);

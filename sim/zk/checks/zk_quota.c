@@ -48,14 +48,14 @@ static struct quota usage_of(const struct tree *tree, struct span path)
 static void judge(struct zk_run *zk, uint32_t process, struct span path, struct quota told,
                   struct quota is)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     zk_meets(zk, ZK_CHECK_QUOTA, true);
     if (told.count == is.count && told.bytes == is.bytes) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s counts %" PRId64 " nodes and %" PRId64 " bytes for the quota of ",
                 sim_name(zk->run->sim, process), told.count, told.bytes);
     text_quoted(&text, path);
@@ -186,7 +186,7 @@ static void on_proposal(struct zk_run *zk, uint32_t process, const struct zk_txn
     const struct zk_txn *applied;
     struct server_view view;
     enum excess excess;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if ((code != ZK_QUOTAEXCEEDED && (code != ZK_OK || !zk->config.enforce_quota)) ||
@@ -209,7 +209,7 @@ static void on_proposal(struct zk_run *zk, uint32_t process, const struct zk_txn
     if (excess != (code == ZK_OK ? EXCESS_HARD : EXCESS_NONE)) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s %s %s ", sim_name(zk->run->sim, process),
                 code == ZK_OK ? "accepts" : "refuses", zk_op_name(call->parts->op));
     text_quoted(&text, call->parts->path);

@@ -63,13 +63,13 @@ static bool is_touched(const struct zk_run *zk, struct span path)
 
 static void fail_at(struct zk_run *zk, enum zk_check check, struct span path, const char *words)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (is_touched(zk, path)) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_quoted(&text, path);
     text_str(&text, words);
     zk_fail(zk, check, &text);
@@ -130,7 +130,7 @@ static const char *why_not_both(const struct zk_run *zk, const struct zk_ask *no
 static void check_held(struct zk_run *zk, uint64_t tag)
 {
     const struct zk_ask *now = zk_op_at(zk, tag);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (is_turn(now->op)) {
@@ -141,7 +141,7 @@ static void check_held(struct zk_run *zk, uint64_t tag)
         const char *why = other == now ? NULL : why_not_both(zk, now, other);
 
         if (why != NULL) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "%s has acquired ", name_of(zk, now));
             text_quoted(&text, now->path);
             text_str(&text, why);
@@ -156,7 +156,7 @@ static void check_held(struct zk_run *zk, uint64_t tag)
  * lost. */
 static void check_told(struct zk_run *zk)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     for (uint32_t i = 0; i < zk->recipe_count; i++) {
@@ -166,7 +166,7 @@ static void check_told(struct zk_run *zk)
                      client->session != op->session;
 
         if (is_turn(op->op) && is_told_held(op) && knows) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "%s was never notified that it has lost ", name_of(zk, op));
             text_quoted(&text, op->path);
             zk_fail(zk, ZK_CHECK_ONE_HOLDER, &text);
@@ -183,7 +183,7 @@ static void check_orphans(struct zk_run *zk, const struct zk_client *client,
     uint32_t nodes = 0;
     uint32_t claims = 0;
     bool has_asked = false;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     for (const struct node *node = tree_ephemeral_first(tree, client->session); node != NULL;
@@ -204,7 +204,7 @@ static void check_orphans(struct zk_run *zk, const struct zk_client *client,
         zk_meets(zk, ZK_CHECK_NO_ORPHAN, true);
     }
     if (nodes > claims) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "%s has %u lock nodes in the tree, but knows of only %u",
                     sim_name(zk->run->sim, client->process), nodes, claims);
         zk_fail(zk, ZK_CHECK_NO_ORPHAN, &text);

@@ -10,10 +10,10 @@
 static void report(struct zk_run *zk, enum zk_check check, const struct zk_ask *op,
                    const char *what, const char *code)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s: %s ", sim_name(zk->run->sim, zk->clients[op->client].process),
                 zk_op_name(op->op));
     text_quoted(&text, op->path);

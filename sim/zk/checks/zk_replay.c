@@ -77,14 +77,14 @@ static struct replay_line *line_first(const struct list *lines)
 /* Report the first difference. `at_us` and `number` identify the line of the file. */
 static void differ(struct zk_replay *replay, uint64_t at_us, uint32_t number, const char *what)
 {
-    char room[256];
+    char buffer[256];
     struct text text;
 
     if (replay->differs) {
         return;
     }
     replay->differs = true;
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "at %lluus connection %u %s", (unsigned long long)at_us, number, what);
     guest_fail(replay->zk->run, "replay", span_make(text.at, text.len));
 }
@@ -92,10 +92,10 @@ static void differ(struct zk_replay *replay, uint64_t at_us, uint32_t number, co
 /* A malformed line is invalid input, and not a result that differs. */
 static void refuse(struct zk_replay *replay, const struct replay_line *line, const char *what)
 {
-    char room[256];
+    char buffer[256];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "at %lluus connection %u %s", (unsigned long long)line->at_us, line->number,
                 what);
     sim_misuse(replay->zk->run->sim, SIM_NONE, MISUSE_RECORDING, span_make(text.at, text.len));
@@ -137,7 +137,7 @@ static void differ_in_bytes(struct zk_replay *replay, const struct replay_conn *
     struct span old = describe(conn, wanted, framed, &replay->scratch[0]);
     struct span new = describe(conn, found, framed, &replay->scratch[1]);
     size_t from = 0;
-    char room[220];
+    char buffer[220];
     struct text text;
 
     while (from < old.len && from < new.len &&old.at[from] == new.at[from]) {
@@ -146,7 +146,7 @@ static void differ_in_bytes(struct zk_replay *replay, const struct replay_conn *
     for (size_t back = 0; back < BEFORE_BYTES && from > 0 && old.at[from - 1] != ' '; back++) {
         from--;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, found.len == 0 ? "gets no response" : "gets ");
     if (found.len > 0) {
         quote(&text, new, from);
@@ -155,7 +155,8 @@ static void differ_in_bytes(struct zk_replay *replay, const struct replay_conn *
     if (line != NULL) {
         quote(&text, old, from);
     }
-    differ(replay, line == NULL ? sim_now(replay->zk->run->sim) : line->at_us, conn->number, room);
+    differ(replay, line == NULL ? sim_now(replay->zk->run->sim) : line->at_us, conn->number,
+           buffer);
 }
 
 /* Report a result that only the recording or only the replay has had since `until_us`. */
@@ -413,7 +414,7 @@ static bool line_read(struct zk_replay *replay, const struct guest_value *values
     const struct guest_value *raw = &values[CONNECTION_RAW];
     bool bare = line->event == REPLAY_DISCONNECTS || line->event == REPLAY_CLOSED;
     struct span bad = raw->text;
-    char room[160];
+    char buffer[160];
     struct text text;
 
     if ((words->given ? 1 : 0) + (raw->given ? 1 : 0) != (bare ? 0 : 1)) {
@@ -427,10 +428,10 @@ static bool line_read(struct zk_replay *replay, const struct guest_value *values
                      : zk_percent_parse(words->given ? words->text : raw->text, &line->bytes)) {
         return true;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "has an invalid word or percent escape: ");
     quote(&text, bad, 0);
-    refuse(replay, line, room);
+    refuse(replay, line, buffer);
     return false;
 }
 

@@ -13,10 +13,10 @@ static void put_client(struct text *text, const struct replay_conn *conn)
 void zk_replay_say(struct zk_replay *replay, const struct replay_conn *conn, enum guest_level level,
                    const char *what)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     put_client(&text, conn);
     text_str(&text, what);
     guest_say(replay->zk->run, level, replay->door, span_make(text.at, text.len));
@@ -28,7 +28,7 @@ void zk_replay_request(struct zk_replay *replay, struct replay_conn *conn, struc
     struct zk_pending *pending = zk_frames_request(&conn->frames, frame);
     struct wire_request request = {0};
     const struct guest_op *op;
-    char room[160];
+    char buffer[160];
     struct text text;
 
     if (pending == NULL || conn->substitutes) {
@@ -36,7 +36,7 @@ void zk_replay_request(struct zk_replay *replay, struct replay_conn *conn, struc
     }
     (void)wire_request_decode(pending->type, span_make(frame.at + header, frame.len - header),
                               &request);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     put_client(&text, conn);
     text_str(&text, zk_op_name(pending->type));
     if (request.path.len > 0) {
@@ -53,7 +53,7 @@ static void end_operation(struct zk_replay *replay, uint64_t tag, enum guest_fat
 {
     struct guest_run *run = replay->zk->run;
     const struct guest_op *op = guest_op_find(run, tag);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (op == NULL || op->fate != GUEST_OP_OPEN) {
@@ -61,7 +61,7 @@ static void end_operation(struct zk_replay *replay, uint64_t tag, enum guest_fat
     }
     guest_op_end(run, tag, fate, span_text(result));
     if (run->telling) { /* the runner shows an operation without a verb only as a detail */
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_span(&text, op->words);
         text_str(&text, fate == GUEST_OP_UNKNOWN ? ": outcome unknown, " : ": ");
         text_str(&text, result);
@@ -73,7 +73,7 @@ static void take_handshake(struct zk_replay *replay, struct replay_conn *conn, s
 {
     struct wire_connected connected;
     const struct replay_conn *first;
-    char room[80];
+    char buffer[80];
     struct text text;
 
     if (wire_connected_decode(record, &connected) != ERR_OK || connected.timeout_ms <= 0) {
@@ -85,25 +85,25 @@ static void take_handshake(struct zk_replay *replay, struct replay_conn *conn, s
     if (first == NULL) { /* the runner reports a failed allocation */
         (void)map_put(&replay->clients, (uint64_t)connected.session, conn);
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s session 0x%llx on connection %u", first == NULL ? "opens" : "resumes",
                 (unsigned long long)connected.session, conn->number);
-    zk_replay_say(replay, conn, GUEST_SAY_CLIENT, room);
+    zk_replay_say(replay, conn, GUEST_SAY_CLIENT, buffer);
 }
 
 static void take_watch_event(struct zk_replay *replay, const struct replay_conn *conn,
                              struct span record)
 {
     struct wire_event event;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (replay->zk->run->telling && wire_event_decode(record, &event) == ERR_OK) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "receives the watch event %s for \"", zk_event_name(event.type));
         text_quoted(&text, event.path);
         text_char(&text, '"');
-        zk_replay_say(replay, conn, GUEST_SAY_CLIENT, room);
+        zk_replay_say(replay, conn, GUEST_SAY_CLIENT, buffer);
     }
 }
 

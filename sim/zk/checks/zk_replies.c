@@ -13,7 +13,7 @@
 /* A client has learned that the ensemble is at `zxid`. */
 static void client_sees(struct zk_run *zk, const struct zk_client *client, int64_t zxid)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (zxid <= 0) {
@@ -23,7 +23,7 @@ static void client_sees(struct zk_run *zk, const struct zk_client *client, int64
         zk_meets(zk, ZK_CHECK_SESSION_ORDER, true);
     }
     if (zxid < client->seen_zxid) {
-        zk_text_begin(zk, &text, room, client->process);
+        zk_text_begin(zk, &text, buffer, client->process);
         text_str(&text, " receives a reply at zxid ");
         zk_text_zxid(&text, zxid);
         text_str(&text, ", although it has already seen ");
@@ -37,7 +37,7 @@ static void client_sees(struct zk_run *zk, const struct zk_client *client, int64
 static void check_taken(struct zk_run *zk, const struct zk_client *client, uint32_t process)
 {
     struct server_view view;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (process == SIM_NONE || guest_lies(zk->run, process) || !zk_view(zk, process, &view) ||
@@ -53,7 +53,7 @@ static void check_taken(struct zk_run *zk, const struct zk_client *client, uint3
         zk->servers[process].serves_epoch >= zxid_epoch(client->seen_zxid)) {
         return;
     }
-    zk_text_begin(zk, &text, room, client->process);
+    zk_text_begin(zk, &text, buffer, client->process);
     text_str(&text, " has seen zxid ");
     zk_text_zxid(&text, client->seen_zxid);
     text_format(&text, ", but its connection is accepted by %s, which is only at ",
@@ -94,14 +94,14 @@ static void check_acknowledged(struct zk_run *zk, const struct zk_client *client
                                const struct zk_ask *op, int64_t zxid)
 {
     const char *what = zk_replies_doubt(zk, op, zxid);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     zk_meets(zk, ZK_CHECK_ACKNOWLEDGED, true);
     if (what == NULL) {
         return;
     }
-    zk_text_begin(zk, &text, room, client->process);
+    zk_text_begin(zk, &text, buffer, client->process);
     text_format(&text, ": a %s is acknowledged as zxid ", zk_op_name(op->op));
     zk_text_zxid(&text, zxid);
     text_str(&text, what);
@@ -122,13 +122,13 @@ static void on_ok(struct zk_run *zk, uint32_t process, const struct effect *effe
 
 static void on_commit(struct zk_run *zk, const struct zk_session *session, const struct zk_txn *txn)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     zk_meets(zk, ZK_CHECK_SESSION_END, true);
     if (session->closed_zxid != 0 && txn->type != OP_ERROR && !txn->refused &&
         txn->type != OP_CLOSE_SESSION) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, "zxid ");
         zk_text_zxid(&text, txn->zxid);
         text_format(&text, ", a %s, belongs to session ", zk_op_name(txn->type));
@@ -142,7 +142,7 @@ static void on_commit(struct zk_run *zk, const struct zk_session *session, const
     }
     zk_meets(zk, ZK_CHECK_SESSION_ORDER, !txn->held_up);
     if (!txn->held_up) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, "zxid ");
         zk_text_zxid(&text, txn->zxid);
         text_format(&text, ", a %s of session ", zk_op_name(txn->type));

@@ -285,14 +285,14 @@ static void check_new(struct zk_run *zk, const struct zk_client *client,
 static void check_timeout(struct zk_run *zk, const struct zk_client *client)
 {
     int64_t wanted_ms = zk_client_timeout_ms(zk, client);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (client->timeout_ms == wanted_ms || client->timeout_ms == 0 ||
         guest_set_count(&zk->run->liars) > 0) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s gets a session timeout of %u ms, but its request and the limits imply ",
                 sim_name(zk->run->sim, client->process), client->timeout_ms);
     text_i64(&text, wanted_ms);

@@ -51,10 +51,10 @@ static bool is_overdue(const struct zk_run *zk, uint32_t process)
 
 static void fail_overdue(struct zk_run *zk, uint32_t process)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text,
                 "%s has logged %u transactions since its last snapshot; snapCount is %" PRId64,
                 sim_name(zk->run->sim, process), snapshots_server_of(zk, process)->unsnapped,

@@ -37,7 +37,7 @@ static void compare_tree(struct zk_run *zk, uint32_t process, const struct tree 
 {
     const struct zk_model *model = &zk->judge.oracle.model;
     int64_t zxid = tree_zxid(tree);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     for (uint32_t i = 1; i < model->places.count; i++) {
@@ -52,7 +52,7 @@ static void compare_tree(struct zk_run *zk, uint32_t process, const struct tree 
         (void)zk_model_stat(model, i, zxid, &stat);
         what = node_differs(node, tree_find(tree, path), &stat);
         if (what != NULL) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "%s serves zxid ", sim_name(zk->run->sim, process));
             zk_text_zxid(&text, zxid);
             text_format(&text, ", but %s", what);
@@ -81,7 +81,7 @@ static void check_descendants(struct zk_run *zk, const struct zk_ask *op,
 {
     const struct zk_model *model = &zk->judge.oracle.model;
     int64_t count = -1; /* the znode itself does not count */
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (op->path.len == 1 || zk_is_below(op->path, span_text("/zookeeper")) ||
@@ -93,7 +93,7 @@ static void check_descendants(struct zk_run *zk, const struct zk_ask *op,
                  zk_model_node_at(model, i, answer->zxid) != NULL;
     }
     if (count != answer->reply.number) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, "reads: getAllChildrenNumber ");
         text_quoted(&text, op->path);
         text_str(&text, " at ");

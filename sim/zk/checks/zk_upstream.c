@@ -35,10 +35,10 @@ static uint64_t later(uint64_t one, uint64_t other)
 
 static void fail(struct zk_run *zk, enum zk_check check, uint32_t process, const char *what)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_str(&text, what);
     zk_fail(zk, check, &text);
 }

@@ -80,7 +80,7 @@ static void after_vote(struct zk_run *zk, uint32_t process, const struct effect 
 {
     const struct zk_server *server = &zk->servers[process];
     uint32_t candidate = zk_process(zk, server->votes_for);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     (void)effect;
@@ -95,7 +95,7 @@ static void after_vote(struct zk_run *zk, uint32_t process, const struct effect 
         offers_contain(zk, server->votes_for, server->vote_zxid, server->vote_epoch)) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s votes for ", sim_name(zk->run->sim, process));
     zk_text_server(zk, &text, server->votes_for);
     text_str(&text, " with zxid ");
@@ -121,7 +121,7 @@ static void on_looking(struct zk_run *zk, uint32_t process, const struct effect 
     const struct zk_server *server = &zk->servers[process];
     int64_t zxid = (int64_t)effect->b;
     int64_t epoch = (int64_t)effect->c;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     votes_server_of(zk, process)->members_at_look = members_in_view(zk, process);
@@ -130,7 +130,7 @@ static void on_looking(struct zk_run *zk, uint32_t process, const struct effect 
     if (zxid < 0 || (zxid == server->durable && epoch == server->current)) {
         return; /* zxid < 0: an observer, or a server without a vote */
     }
-    zk_text_begin(zk, &text, room, process);
+    zk_text_begin(zk, &text, buffer, process);
     text_str(&text, " votes for itself with zxid ");
     zk_text_zxid(&text, zxid);
     text_format(&text, " of epoch %" PRId64 ", but its disk has ", epoch);
@@ -187,14 +187,14 @@ static void on_vote(struct zk_run *zk, uint32_t process, const struct effect *ef
     int64_t zxid = (int64_t)effect->b;
     int64_t epoch = (int32_t)(uint32_t)effect->c;
     uint32_t round = (uint32_t)(effect->c >> 32);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     /* With Byzantine nodes, rounds may be so far apart that their numbers in trace events are
      * equal. */
     if (round == server->round && server->vote_zxid >= 0 && guest_set_count(&zk->run->liars) == 0 &&
         !vote_is_better(zk, process, leader, zxid, epoch)) {
-        zk_text_begin(zk, &text, room, process);
+        zk_text_begin(zk, &text, buffer, process);
         text_str(&text, " changes its vote from ");
         zk_text_server(zk, &text, server->votes_for);
         text_str(&text, " with zxid ");

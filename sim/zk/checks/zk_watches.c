@@ -24,7 +24,7 @@ static void on_ok(struct zk_run *zk, uint32_t process, const struct effect *effe
     const struct zk_client *client = zk_client_of(zk, process);
     struct zk_watcher *watcher = zk_watcher_of(zk, client);
     int64_t zxid = (int64_t)effect->b;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     for (uint32_t i = 0; i < watcher->fire_count; i++) {
@@ -34,7 +34,7 @@ static void on_ok(struct zk_run *zk, uint32_t process, const struct effect *effe
         if (fire->session != client->session || fire->zxid > zxid || fire->zxid < 0) {
             continue;
         }
-        zk_text_begin(zk, &text, room, client->process);
+        zk_text_begin(zk, &text, buffer, client->process);
         text_str(&text, " receives a reply at zxid ");
         zk_text_zxid(&text, zxid);
         text_str(&text, " before the watch event for ");
@@ -171,7 +171,7 @@ static void check_missed_event(struct zk_run *zk, const struct zk_client *client
                                const struct zk_ask *op)
 {
     const struct zk_armed *armed = armed_find(zk_watcher_of(zk, client), op->path);
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (armed != NULL && armed->kinds != 0) {
@@ -186,7 +186,7 @@ static void check_missed_event(struct zk_run *zk, const struct zk_client *client
          (zk->has_users && zk_identity_may_hide(zk, op->client, op->path)))) {
         return;
     }
-    zk_text_begin(zk, &text, room, client->process);
+    zk_text_begin(zk, &text, buffer, client->process);
     text_str(&text, " reads a new state of ");
     text_quoted(&text, op->path);
     text_str(&text, ", but its watch on that znode has not fired");
@@ -253,7 +253,7 @@ static bool is_told_again(struct zk_armed *armed, int32_t type, int64_t zxid)
 static void watch_use(struct zk_run *zk, const struct zk_client *client, struct span path,
                       int32_t type, int64_t zxid)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
     uint32_t kinds = zk_watches_consumed(type);
     struct zk_armed *armed;
@@ -280,7 +280,7 @@ static void watch_use(struct zk_run *zk, const struct zk_client *client, struct 
     if (armed != NULL && armed->stale) {
         return; /* the client has restored a consumed watch beside a new one, and both fire */
     }
-    zk_text_begin(zk, &text, room, client->process);
+    zk_text_begin(zk, &text, buffer, client->process);
     text_format(&text, " receives the watch event %s ", zk_event_name(type));
     text_quoted(&text, path);
     text_str(&text, ", but no longer has a watch on that znode");
@@ -357,7 +357,7 @@ static void check_found(struct zk_run *zk, const struct zk_client *client, const
 {
     const struct zk_armed *armed = armed_find(zk_watcher_of(zk, client), op->path);
     bool has = armed != NULL && (armed->kinds & named_kinds(op)) != 0;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (!zk_is_modelled(zk) || zk->config.compat == CONFIG_COMPAT_38 ||
@@ -369,7 +369,7 @@ static void check_found(struct zk_run *zk, const struct zk_client *client, const
     if (op->code != (has ? ZK_NOWATCHER : ZK_OK)) {
         return;
     }
-    zk_text_begin(zk, &text, room, client->process);
+    zk_text_begin(zk, &text, buffer, client->process);
     text_format(&text, ": %s ", zk_op_name(op->op));
     text_quoted(&text, op->path);
     text_str(&text, has ? " returns NOWATCHER, although the client has such a watch"

@@ -128,7 +128,7 @@ bool zk_recipes_answer(struct zk_run *zk, const struct sim_event *event)
 {
     struct zk_ask *op = zk_op_of(zk, event->effect->b);
     struct recipe_answer answer;
-    char room[24];
+    char buffer[24];
     struct text text;
     struct bytes out;
 
@@ -144,9 +144,9 @@ bool zk_recipes_answer(struct zk_run *zk, const struct sim_event *event)
     if (answer.op == RECIPE_OP_MEMBERS) {
         put_members(&out, answer);
     } else if (answer.op == RECIPE_OP_COUNT && answer.code == ZK_OK) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_i64(&text, answer.number);
-        bytes_raw(&out, room, text.len);
+        bytes_raw(&out, buffer, text.len);
     } else {
         bytes_raw(&out, answer.data.at, answer.data.len);
     }

@@ -283,12 +283,12 @@ static void record_ok(struct zk_run *zk, struct zk_client *client, const struct 
     uint64_t tag = zk_recipes_tag(client, effect->a);
     struct zk_ask *op = zk_op_of(zk, tag);
     int64_t zxid = (int64_t)effect->b;
-    char room[160];
+    char buffer[160];
     struct text text;
 
     end_wait(zk, client, op);
     client->seen_zxid = zxid > 0 ? zxid : client->seen_zxid;
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (op != NULL && op->is_write && zxid > 0) {
         struct guest_op *shown = guest_op_find(zk->run, tag);
 
@@ -301,7 +301,7 @@ static void record_ok(struct zk_run *zk, struct zk_client *client, const struct 
     } else {
         text_span(&text, effect->bytes);
     }
-    guest_op_end(zk->run, tag, GUEST_OP_OK, span_make(room, text.len));
+    guest_op_end(zk->run, tag, GUEST_OP_OK, span_make(buffer, text.len));
 }
 
 void zk_clients_answer(struct zk_run *zk, const struct sim_event *event)

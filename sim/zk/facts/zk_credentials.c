@@ -18,12 +18,12 @@ static uint32_t digest_of(struct zk_run *zk, struct span credentials)
     enum sums_digest algorithm = SUMS_SHA1;
     uint8_t sum[SUMS_DIGEST_MAX];
     char sum_text[2 * SUMS_DIGEST_MAX];
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text id;
     size_t len = 0;
     uint32_t user;
 
-    text_init(&id, room, sizeof(room));
+    text_init(&id, buffer, sizeof(buffer));
     for (size_t i = 0; i < credentials.len; i++) {
         access->incomplete = access->incomplete || credentials.at[i] >= 0x80; /* Java recodes it */
     }
@@ -35,13 +35,13 @@ static uint32_t digest_of(struct zk_run *zk, struct span credentials)
     len = sums_base64(span_make(sum, len), sum_text);
     text_char(&id, ':');
     text_span(&id, span_make(sum_text, len));
-    user = zk_access_user(access, span_make(room, id.len));
+    user = zk_access_user(access, span_make(buffer, id.len));
     if (user == 0 && (id.cut || access->user_count == ZK_ACCESS_USERS_MAX)) {
         access->incomplete = true;
     } else if (user == 0) {
         user = 1u << access->user_count;
-        access->names[access->user_count++] = zk_copy(zk, span_make(room, id.len));
-        access->supers |= span_equal(span_make(room, id.len), zk->config.super_digest) ? user : 0;
+        access->names[access->user_count++] = zk_copy(zk, span_make(buffer, id.len));
+        access->supers |= span_equal(span_make(buffer, id.len), zk->config.super_digest) ? user : 0;
     }
     return user;
 }

@@ -55,7 +55,7 @@ enum err zk_run_shed(struct guest_run *run, const struct guest_call *call)
 {
     const struct zk_run *zk = run->state;
     bool has_client = zk->has_door || zk->programs.has_client;
-    char room[80];
+    char buffer[80];
     struct text text;
 
     for (uint32_t i = 0; i < zk->client_count; i++) {
@@ -65,11 +65,11 @@ enum err zk_run_shed(struct guest_run *run, const struct guest_call *call)
     if (!has_client || call->values[0].number < 10000) {
         guest_no_effect(run, "no-impact", "the server has no connection to shed at that rate");
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "shed_connections\n" CREDENTIALS "percentage=");
     text_i64(&text, call->values[0].number / 10000);
     text_char(&text, '\n');
-    (void)planned_ask(run, call, TAG_SHED, span_make(room, text.len));
+    (void)planned_ask(run, call, TAG_SHED, span_make(buffer, text.len));
     return ERR_OK;
 }
 
@@ -87,14 +87,14 @@ enum err zk_run_query(struct guest_run *run, const struct guest_call *call)
 {
     struct span name = call->values[0].text;
     bool snapshot = span_is(name, "snapshot");
-    char room[80];
+    char buffer[80];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, name.len == 4 || snapshot || span_is(name, "metrics") ? "" : "json ");
     text_span(&text, name);
     text_str(&text, snapshot ? "\n" CREDENTIALS "streaming=false\n" : "");
-    (void)planned_ask(run, call, TAG_QUERY, span_make(room, text.len));
+    (void)planned_ask(run, call, TAG_QUERY, span_make(buffer, text.len));
     return ERR_OK;
 }
 

@@ -21,11 +21,11 @@ static struct fuzz_setting *find_setting(struct fuzz_config *config, struct span
     return NULL;
 }
 
-static void copy_text(char *room, size_t size, struct span words)
+static void copy_text(char *buffer, size_t size, struct span words)
 {
     ENSURE(words.len < size);
-    memcpy(room, words.at, words.len);
-    room[words.len] = 0;
+    memcpy(buffer, words.at, words.len);
+    buffer[words.len] = 0;
 }
 
 static void add_setting(struct fuzz_config *config, struct span line)
@@ -111,13 +111,13 @@ static void put_line(struct fuzz *fuzz, const struct spelling *spelling, struct 
     /* The lines of the membership have a syntax of their own. */
     bool plain = key.at[key.len - 1] >= '0' && key.at[key.len - 1] <= '9';
     uint64_t number;
-    char room[32];
+    char buffer[32];
     struct text text;
 
     fuzz_put(fuzz, spelling->before);
     bytes_raw(fuzz->out, key.at, key.len);
     fuzz_put(fuzz, spelling->between);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (spelling->escapes && value.len > 0) {
         text_format(&text, "\\\\u00%x", (unsigned)value.at[0]);
         value = span_make(value.at + 1, value.len - 1);

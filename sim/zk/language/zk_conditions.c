@@ -45,7 +45,7 @@ all_of(struct guest_run *run, const struct guest_value *value, struct guest_answ
 {
     struct zk_run *zk = run->state;
     struct guest_set set;
-    char room[160];
+    char buffer[160];
     struct text why;
 
     who_of(run, value, &set);
@@ -54,14 +54,14 @@ all_of(struct guest_run *run, const struct guest_value *value, struct guest_answ
         return GUEST_NOT_YET;
     }
     for (uint32_t p = guest_set_next(&set, 0); p != SIM_NONE; p = guest_set_next(&set, p + 1)) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         if (!zk_is_server(zk, p)) {
             text_str(&why, "is not a server");
         } else if (test(zk, p, context, &why)) {
             answer->process = p;
             continue;
         }
-        why_process(zk, answer, p, room);
+        why_process(zk, answer, p, buffer);
         answer->process = SIM_NONE;
         return GUEST_NOT_YET;
     }

@@ -39,7 +39,7 @@ enum err zk_run_configure(struct guest_run *run, const struct guest_call *call)
     const struct guest_set *who = &call->values[0].set;
 
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
-        char room[ZK_CONFIG_MAX + 32];
+        char buffer[ZK_CONFIG_MAX + 32];
         struct zk_server *server;
         struct text text;
 
@@ -54,13 +54,13 @@ enum err zk_run_configure(struct guest_run *run, const struct guest_call *call)
         if (server->member_config.len == 0) {
             server->member_config = zk_copy(zk, sim_config(run->sim, p));
         }
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         if (call->values[1].number == 0) {
             text_span(&text, server->member_config);
         } else {
             print_standalone(server->member_config, &text);
         }
-        sim_set_config(run->sim, p, span_make(room, text.len));
+        sim_set_config(run->sim, p, span_make(buffer, text.len));
         guest_await_start(run, p);
     }
     return zk_run_allow_fork(run, call);

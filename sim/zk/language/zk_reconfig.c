@@ -22,7 +22,7 @@ static bool put_line(const struct guest_run *run, struct span item, struct bytes
     struct span name = span_make(item.at, colon == NULL ? item.len : (size_t)(colon - item.at));
     struct span role =
         colon == NULL ? span_text("participant") : span_make(colon + 1, item.len - name.len - 1);
-    char room[100];
+    char buffer[100];
     struct text text;
     int64_t sid;
 
@@ -33,13 +33,13 @@ static bool put_line(const struct guest_run *run, struct span item, struct bytes
     if (!server_id(run, name, &sid) || role.len > 20) {
         return false;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "server.%" PRId64 "=", sid);
     text_span(&text, name);
     text_str(&text, ":2888:3888:");
     text_span(&text, role);
     text_str(&text, ";2181");
-    bytes_raw(out, room, text.len);
+    bytes_raw(out, buffer, text.len);
     return true;
 }
 
@@ -74,14 +74,14 @@ static void put_ids(const struct guest_run *run, struct span list, struct bytes 
         const uint8_t *comma = memchr(list.at, ',', list.len);
         size_t len = comma == NULL ? list.len : (size_t)(comma - list.at);
         struct span item = span_make(list.at, len);
-        char room[24];
+        char buffer[24];
         struct text text;
         int64_t sid = (int64_t)zk->leader + 1;
 
         if ((span_is(item, "leader") && zk->leader != SIM_NONE) || server_id(run, item, &sid)) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_i64(&text, sid);
-            item = span_make(room, text.len);
+            item = span_make(buffer, text.len);
         }
         bytes_raw(out, ",", first ? 0 : 1);
         bytes_raw(out, item.at, item.len);
@@ -200,7 +200,7 @@ bool zk_has_members(struct zk_run *zk, uint32_t process, const void *context, st
 {
     const struct guest_value *values = context;
     struct server_view view;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
     int64_t version = -1;
 
@@ -212,14 +212,14 @@ bool zk_has_members(struct zk_run *zk, uint32_t process, const void *context, st
         text_str(why, "is down or loading");
         return false;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_members(zk, view.ensemble->committed, &text);
-    if (span_equal(span_make(room, text.len), values[0].text) &&
+    if (span_equal(span_make(buffer, text.len), values[0].text) &&
         (version == -1 || (int64_t)view.ensemble->committed->version == version)) {
         return true;
     }
     text_str(why, "has the members ");
-    text_span(why, span_make(room, text.len));
+    text_span(why, span_make(buffer, text.len));
     text_str(why, " with version ");
     zk_text_zxid(why, (int64_t)view.ensemble->committed->version);
     return false;

@@ -40,26 +40,26 @@ static bool stored_in(struct span bytes, struct span text)
 static bool stored_in_gzip(struct mem *mem, struct span packed, struct span text)
 {
     size_t size = text.len + STORED_PIECE_BYTES;
-    uint8_t *room = mem_get(mem, size);
+    uint8_t *buffer = mem_get(mem, size);
     struct gunzip *gunzip = gunzip_make(mem);
     size_t kept = 0;
     bool found = false;
     bool more = true;
 
-    ENSURE(room != NULL && gunzip != NULL);
+    ENSURE(buffer != NULL && gunzip != NULL);
     while (more && !found) {
         size_t len = 0;
         size_t end;
 
-        more = gunzip_next(gunzip, &packed, room + kept, STORED_PIECE_BYTES, &len) == ERR_OK &&
+        more = gunzip_next(gunzip, &packed, buffer + kept, STORED_PIECE_BYTES, &len) == ERR_OK &&
                len == STORED_PIECE_BYTES;
         end = kept + len;
-        found = stored_in(span_make(room, end), text);
+        found = stored_in(span_make(buffer, end), text);
         kept = end < text.len ? end : text.len; /* the text may span two pieces */
-        memmove(room, room + end - kept, kept);
+        memmove(buffer, buffer + end - kept, kept);
     }
     gunzip_drop(gunzip);
-    mem_put(mem, room, size);
+    mem_put(mem, buffer, size);
     return found;
 }
 

@@ -75,9 +75,9 @@ static const struct guest_param create_params[] = {
 };
 
 /* The data of a create or set: the text, or, if `bytes` is given, the text repeated to that length
- * in the buffer `room`. */
+ * in the buffer `buffer`. */
 static struct span data_of(struct guest_run *run, const struct guest_value *text,
-                           const struct guest_value *count, struct bytes *room)
+                           const struct guest_value *count, struct bytes *buffer)
 {
     struct span piece = text->given ? text->text : span_make("", 0);
     size_t size;
@@ -90,15 +90,15 @@ static struct span data_of(struct guest_run *run, const struct guest_value *text
     }
     piece = piece.len == 0 ? span_text("abcdefghijklmnopqrstuvwxyz") : piece;
     size = count->number < 0 ? 0 : count->number < DATA_MAX ? (size_t)count->number : DATA_MAX;
-    while (room->len < size && !room->failed) {
-        size_t left = size - room->len;
+    while (buffer->len < size && !buffer->failed) {
+        size_t left = size - buffer->len;
 
-        if (room->len >= piece.len && bytes_reserve(room, left)) { /* double it each time */
-            piece = bytes_span(room);
+        if (buffer->len >= piece.len && bytes_reserve(buffer, left)) { /* double it each time */
+            piece = bytes_span(buffer);
         }
-        bytes_raw(room, piece.at, piece.len < left ? piece.len : left);
+        bytes_raw(buffer, piece.at, piece.len < left ? piece.len : left);
     }
-    return bytes_span(room);
+    return bytes_span(buffer);
 }
 
 /* Returns false if the flags form no valid create mode. */
@@ -296,16 +296,16 @@ static const struct guest_param move_params[] = {{.name = "SERVER", .kind = GUES
 static enum err run_move(struct guest_run *run, const struct guest_call *call)
 {
     uint32_t server = guest_set_next(&call->values[0].set, 0);
-    char room[48];
+    char buffer[48];
     struct text text;
 
     if (server == SIM_NONE || guest_is_client(run, server)) {
         return ERR_MISSING;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, sim_name(run->sim, server));
     text_str(&text, ":2181");
-    return run_plain(run, call, CLIENT_OP_MOVE, span_make(room, text.len));
+    return run_plain(run, call, CLIENT_OP_MOVE, span_make(buffer, text.len));
 }
 
 #define PARAMS(array) (array), ARRAY_COUNT(array)

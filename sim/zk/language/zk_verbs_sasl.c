@@ -104,11 +104,11 @@ enum err zk_run_quorum_login(struct guest_run *run, const struct guest_call *cal
     const struct guest_set *who = &values[QUORUM_WHO].set;
     const struct guest_value *jaas =
         values[QUORUM_JAAS].given ? &values[QUORUM_JAAS] : &run->options[ZK_OPTION_JAAS];
-    char room[ZK_CONFIG_MAX];
+    char buffer[ZK_CONFIG_MAX];
     struct text lines;
     enum err err = ERR_OK;
 
-    text_init(&lines, room, sizeof(room));
+    text_init(&lines, buffer, sizeof(buffer));
     if ((values[QUORUM_USER].given || values[QUORUM_JAAS].given) &&
         !zk_sasl_print_jaas(&run->options[ZK_OPTION_USERS], &values[QUORUM_USER], jaas, &lines)) {
         return refuse_user(run);

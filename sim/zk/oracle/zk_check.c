@@ -20,9 +20,10 @@ void *check_get(struct zk_check *check, size_t size)
     return at;
 }
 
-bool check_reserve(struct zk_check *check, void *array, uint32_t *room, uint32_t count, size_t size)
+bool check_reserve(struct zk_check *check, void *array, uint32_t *capacity, uint32_t count,
+                   size_t size)
 {
-    if (!mem_reserve(&check->bump.mem, array, room, count, size)) {
+    if (!mem_reserve(&check->bump.mem, array, capacity, count, size)) {
         check->failed = true;
         return false;
     }
@@ -228,13 +229,13 @@ static void check_life(struct zk_check *check, const struct zk_commit *txn,
 {
     struct check_session *session = check_session_of(check, txn->moment.session);
     uint64_t line = operation == NULL ? txn->line : operation->call.line;
-    char room[WORDS_MAX];
+    char buffer[WORDS_MAX];
     struct text text;
 
     if (session == NULL || is_refused(txn) || txn->moment.session == 0) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s at ", zk_op_name(txn->op));
     zk_text_zxid(&text, txn->moment.zxid);
     if (session->closed != 0 && txn->op != OP_CLOSE_SESSION) {
@@ -254,7 +255,7 @@ static void check_life(struct zk_check *check, const struct zk_commit *txn,
 static bool is_first(struct zk_check *check, uint32_t i)
 {
     const struct zk_commit *txn = &check->txns[i];
-    char room[WORDS_MAX];
+    char buffer[WORDS_MAX];
     struct text text;
 
     if (i == 0 || txn[-1].moment.zxid != txn->moment.zxid) {
@@ -262,7 +263,7 @@ static bool is_first(struct zk_check *check, uint32_t i)
     }
     if (txn[-1].moment.session != txn->moment.session || txn[-1].cxid != txn->cxid ||
         txn[-1].op != txn->op) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         zk_text_zxid(&text, txn->moment.zxid);
         text_str(&text, " is already the zxid of another transaction");
         check_found(check, ZK_PROMISE_EFFECT, txn->line, &text);
@@ -304,9 +305,9 @@ static void commit_all(struct zk_check *check)
 
 /* ---- responses ---- */
 
-static void answer_text(struct text *text, char *room, const struct check_operation *operation)
+static void answer_text(struct text *text, char *buffer, const struct check_operation *operation)
 {
-    text_init(text, room, WORDS_MAX);
+    text_init(text, buffer, WORDS_MAX);
     text_format(text, "%s is answered at ", zk_op_name(operation->call.op));
     zk_text_zxid(text, operation->zxid);
 }
@@ -315,7 +316,7 @@ static void answer_text(struct text *text, char *room, const struct check_operat
 static void check_session(struct zk_check *check, const struct check_operation *operation)
 {
     struct check_session *session = check_session_of(check, operation->call.session);
-    char room[WORDS_MAX];
+    char buffer[WORDS_MAX];
     struct text text;
     bool in_turn;
 
@@ -325,13 +326,13 @@ static void check_session(struct zk_check *check, const struct check_operation *
     in_turn = !check_xid_is_counted(operation->call.xid) ||
               check_turn_advance(&session->answered, operation);
     if (operation->zxid < session->seen) {
-        answer_text(&text, room, operation);
+        answer_text(&text, buffer, operation);
         text_str(&text, ", but its session has already seen ");
         zk_text_zxid(&text, session->seen);
         text_str(&text, "");
         check_found(check, ZK_PROMISE_SESSION, operation->call.line, &text);
     } else if (!in_turn) {
-        answer_text(&text, room, operation);
+        answer_text(&text, buffer, operation);
         text_str(&text, ", after a later request of the same session");
         check_found(check, ZK_PROMISE_SESSION, operation->call.line, &text);
     }

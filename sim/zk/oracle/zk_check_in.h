@@ -109,7 +109,7 @@ struct zk_check {
 /* Zeroed memory from the arena; NULL sets `failed`. */
 void *check_get(struct zk_check *check, size_t size);
 /* Make room for one more item in an array of the arena. */
-bool check_reserve(struct zk_check *check, void *array, uint32_t *room, uint32_t count,
+bool check_reserve(struct zk_check *check, void *array, uint32_t *capacity, uint32_t count,
                    size_t size);
 struct check_session *check_session_of(struct zk_check *check, int64_t session);
 void check_sort_txns(struct zk_check *check);

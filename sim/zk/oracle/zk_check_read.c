@@ -208,9 +208,9 @@ static void operation_fill(struct check_read *read, const struct check_fields *f
     struct zk_call *call = &operation->call;
     bool many = call->op == OP_MULTI || call->op == OP_MULTI_READ;
     uint32_t count = many && field_has(fields, KEY_OPS) ? list_count(&fields->value[KEY_OPS]) : 1;
-    uint32_t room = count == 0 ? 1 : count;
-    struct zk_part *parts = check_get(read->check, room * sizeof(*parts));
-    struct zk_found *found = check_get(read->check, room * sizeof(*found));
+    uint32_t capacity = count == 0 ? 1 : count;
+    struct zk_part *parts = check_get(read->check, capacity * sizeof(*parts));
+    struct zk_found *found = check_get(read->check, capacity * sizeof(*found));
 
     if (parts == NULL || found == NULL) {
         return;

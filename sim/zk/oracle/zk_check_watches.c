@@ -169,7 +169,7 @@ static bool was_missed(const struct zk_check *check, const struct check_client *
 void check_watches_answer(struct zk_check *check, const struct check_operation *operation)
 {
     struct check_client *client = &check->clients[operation->client];
-    char room[WORDS_MAX];
+    char buffer[WORDS_MAX];
     struct text text;
     struct heap_item item;
 
@@ -188,7 +188,7 @@ void check_watches_answer(struct zk_check *check, const struct check_operation *
             watch->due[kind] = next_change(check, watch->place, kind, operation->zxid);
             expect(check, client, watch, kind);
         } else if (!may_be_hidden(check, watch->place, watch->due[kind])) {
-            text_init(&text, room, sizeof(room));
+            text_init(&text, buffer, sizeof(buffer));
             text_format(&text, "%s is answered at ", zk_op_name(operation->call.op));
             zk_text_zxid(&text, operation->zxid);
             text_str(&text, " before the watch event for ");
@@ -257,7 +257,7 @@ static void hear(struct zk_check *check, const struct check_entry *entry)
     const struct check_news *news = entry->news;
     struct check_client *client = &check->clients[news->client];
     struct check_watch *watch = watch_find(client, news->place);
-    char room[WORDS_MAX];
+    char buffer[WORDS_MAX];
     struct text text;
 
     if (watch != NULL && (watch->kinds & kinds[news->type]) != 0) {
@@ -268,7 +268,7 @@ static void hear(struct zk_check *check, const struct check_entry *entry)
                watch->second_connection == client->connections) {
         watch->second_connection = 0;
     } else if (!is_kept(check, watch, news)) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_str(&text, zk_event_name(news->type));
         text_char(&text, ' ');
         text_quoted(&text, news->path);

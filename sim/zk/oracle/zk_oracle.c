@@ -73,9 +73,9 @@ void oracle_found(struct zk_oracle *oracle, enum zk_promise promise, uint64_t li
     }
 }
 
-void oracle_text_begin(struct text *text, char *room, const struct zk_part *part, int64_t zxid)
+void oracle_text_begin(struct text *text, char *buffer, const struct zk_part *part, int64_t zxid)
 {
-    text_init(text, room, ORACLE_WORDS_MAX);
+    text_init(text, buffer, ORACLE_WORDS_MAX);
     text_part(text, part);
     text_str(text, " at ");
     zk_text_zxid(text, zxid);
@@ -140,7 +140,7 @@ uint32_t oracle_stat_hash(const struct zk_stat *stat)
 static uint32_t do_asked(struct zk_oracle *oracle, const struct zk_commit *commit,
                          struct zk_call *call)
 {
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text text;
 
     for (uint32_t i = 0; i < call->part_count; i++) {
@@ -164,7 +164,7 @@ static uint32_t do_asked(struct zk_oracle *oracle, const struct zk_commit *commi
         }
         why = recorded->op == OP_ERROR ? NULL : difference(oracle, &part, recorded, commit->bare);
         if (why != NULL) {
-            oracle_text_begin(&text, room, &call->parts[i], commit->moment.zxid);
+            oracle_text_begin(&text, buffer, &call->parts[i], commit->moment.zxid);
             text_str(&text, why);
             oracle_found(oracle, ZK_PROMISE_RESULT, call->line, &text);
         }
@@ -176,7 +176,7 @@ static uint32_t do_asked(struct zk_oracle *oracle, const struct zk_commit *commi
  * result. The state of nodes that conflict with it is unknown from here on. */
 static void do_recorded(struct zk_oracle *oracle, const struct zk_commit *commit, bool judge)
 {
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text text;
 
     for (uint32_t i = 0; i < commit->part_count; i++) {
@@ -193,7 +193,7 @@ static void do_recorded(struct zk_oracle *oracle, const struct zk_commit *commit
             continue;
         }
         if (judge && !zk_places_is_unknown(&oracle->model.places, place, commit->moment.zxid)) {
-            oracle_text_begin(&text, room, &part, commit->moment.zxid);
+            oracle_text_begin(&text, buffer, &part, commit->moment.zxid);
             text_format(&text, "it is committed, but should have failed with %s",
                         zk_code_name(code));
             oracle_found(oracle, ZK_PROMISE_EFFECT, commit->line, &text);
@@ -207,10 +207,10 @@ static void refusal_wrong(struct zk_oracle *oracle, const struct zk_commit *comm
 {
     const struct zk_part *part =
         &call->parts[call->expected_at < call->part_count ? call->expected_at : 0];
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text text;
 
-    oracle_text_begin(&text, room, part, commit->moment.zxid);
+    oracle_text_begin(&text, buffer, part, commit->moment.zxid);
     text_format(&text, "%s%s, but the earlier commits imply %s",
                 commit->bare ? "the response has the result " : "the transaction has the result ",
                 zk_code_name(recorded), zk_code_name(call->expected));
@@ -275,13 +275,13 @@ static void commit_asked(struct zk_oracle *oracle, const struct zk_commit *commi
 static void commit_close(struct zk_oracle *oracle, const struct zk_commit *commit)
 {
     uint32_t count = zk_model_close(&oracle->model, &commit->moment);
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text text;
 
     if (commit->part_count == 0 || commit->part_count == count) {
         return;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "closeSession at ");
     zk_text_zxid(&text, commit->moment.zxid);
     text_format(&text, ": it removes %u ephemeral nodes, but the session has %u",

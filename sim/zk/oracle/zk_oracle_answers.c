@@ -15,10 +15,10 @@ void zk_oracle_ask(const struct zk_oracle *oracle, struct zk_call *call)
 static void answer_wrong(struct zk_oracle *oracle, const struct zk_call *call,
                          const struct zk_part *part, int64_t zxid, const struct text *why)
 {
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text text;
 
-    oracle_text_begin(&text, room, part, zxid);
+    oracle_text_begin(&text, buffer, part, zxid);
     text_span(&text, span_make(why->at, why->len));
     oracle_found(oracle, zk_oracle_is_write(call->op) ? ZK_PROMISE_RESULT : ZK_PROMISE_READ,
                  call->line, &text);
@@ -128,12 +128,12 @@ static bool may_fit_later(struct zk_oracle *oracle, const struct zk_call *call,
                           const struct zk_part *part, int64_t zxid, const struct zk_found *found)
 {
     const struct zk_model *model = &oracle->model;
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text why;
 
     for (uint32_t i = 0; oracle->zxid_is_bound; i++) {
         zxid = zk_model_next(model, part->place, ZK_MODEL_ANY, zxid);
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         if (zxid >= oracle->ceiling) {
             return false;
         }
@@ -163,7 +163,7 @@ static bool is_known(struct zk_oracle *oracle, struct zk_part *part, int64_t zxi
 static void answer_read(struct zk_oracle *oracle, const struct zk_call *call, int64_t zxid,
                         const struct zk_found *found)
 {
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text why;
     bool compared = false;
     bool unknowable = false;
@@ -180,7 +180,7 @@ static void answer_read(struct zk_oracle *oracle, const struct zk_call *call, in
             continue;
         }
         compared = true;
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         if (read_differs(oracle, part, zxid, &found[i], &why) &&
             !may_fit_later(oracle, call, part, zxid, &found[i])) {
             answer_wrong(oracle, call, part, zxid, &why);
@@ -195,12 +195,12 @@ static void answer_ephemerals(struct zk_oracle *oracle, const struct zk_call *ca
                               const struct zk_found *found)
 {
     struct zk_moment moment = {.zxid = zxid, .session = call->session};
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text why;
     uint64_t names;
     uint32_t count = zk_model_ephemerals(&oracle->model, &moment, call->parts[0].path, &names);
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     if (found->code != ZK_OK || oracle->model.places.doubts > 0) {
         return;
     }
@@ -272,10 +272,10 @@ static int32_t code_of(const struct zk_call *call, uint32_t i)
 static void answer_write(struct zk_oracle *oracle, const struct zk_call *call, int64_t zxid,
                          const struct zk_found *found)
 {
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text why;
 
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     for (uint32_t i = 0; i < call->part_count; i++) {
         int32_t code = code_of(call, i);
 
@@ -296,13 +296,13 @@ static void check_floor(struct zk_oracle *oracle, const struct zk_call *call, in
 {
     bool sync = call->op == OP_SYNC;
     const struct zk_part none = {.op = call->op};
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text text;
 
     if (sync ? zxid >= call->floor : zxid > call->floor) {
         return;
     }
-    oracle_text_begin(&text, room, call->part_count > 0 ? &call->parts[0] : &none, zxid);
+    oracle_text_begin(&text, buffer, call->part_count > 0 ? &call->parts[0] : &none, zxid);
     text_str(&text, "it started after a client had seen zxid ");
     zk_text_zxid(&text, call->floor);
     text_str(&text,
@@ -313,10 +313,10 @@ static void check_floor(struct zk_oracle *oracle, const struct zk_call *call, in
 static void answer_unknown(struct zk_oracle *oracle, const struct zk_call *call, int64_t zxid)
 {
     const struct zk_part none = {.op = call->op};
-    char room[ORACLE_WORDS_MAX];
+    char buffer[ORACLE_WORDS_MAX];
     struct text text;
 
-    oracle_text_begin(&text, room, call->part_count > 0 ? &call->parts[0] : &none, zxid);
+    oracle_text_begin(&text, buffer, call->part_count > 0 ? &call->parts[0] : &none, zxid);
     text_str(&text, call->zxid == 0
                         ? "it was acknowledged, but has no committed transaction"
                         : "it was acknowledged with this zxid, but its transaction has zxid ");

@@ -7,8 +7,8 @@
 
 #define ORACLE_WORDS_MAX 400u
 
-/* Begin a message with "setData /a at 1:5: "; `room` must hold ORACLE_WORDS_MAX bytes. */
-void oracle_text_begin(struct text *text, char *room, const struct zk_part *part, int64_t zxid);
+/* Begin a message with "setData /a at 1:5: "; `buffer` must hold ORACLE_WORDS_MAX bytes. */
+void oracle_text_begin(struct text *text, char *buffer, const struct zk_part *part, int64_t zxid);
 void oracle_found(struct zk_oracle *oracle, enum zk_promise promise, uint64_t line,
                   const struct text *text);
 /* A hash of the fields of a stat that differ between the parts of a multi; never 0. */

@@ -2,9 +2,9 @@
 
 #include "base/hash.h"
 
-void zk_parts_init(struct zk_parts *room, struct mem *mem)
+void zk_parts_init(struct zk_parts *buffer, struct mem *mem)
 {
-    *room = (struct zk_parts){.mem = mem};
+    *buffer = (struct zk_parts){.mem = mem};
 }
 
 uint64_t zk_parts_acl(struct acl_list list)
@@ -103,7 +103,7 @@ static void part_of_txn(const struct txn *txn, struct zk_part *part)
     }
 }
 
-static bool parts_of_close(struct zk_parts *room, const struct txn *txn, struct zk_commit *commit)
+static bool parts_of_close(struct zk_parts *buffer, const struct txn *txn, struct zk_commit *commit)
 {
     struct txn_paths rest = txn->close.paths;
     struct span path;
@@ -111,17 +111,18 @@ static bool parts_of_close(struct zk_parts *room, const struct txn *txn, struct 
     if (txn->close.absent) {
         return true;
     }
-    if (!mem_reserve(room->mem, &room->parts, &room->part_room, rest.count, sizeof(*room->parts))) {
+    if (!mem_reserve(buffer->mem, &buffer->parts, &buffer->part_room, rest.count,
+                     sizeof(*buffer->parts))) {
         return false;
     }
     while (txn_paths_next(&rest, &path)) {
-        room->parts[commit->part_count++] =
+        buffer->parts[commit->part_count++] =
             (struct zk_part){.op = OP_DELETE, .version = -1, .path = path};
     }
     return true;
 }
 
-bool zk_parts_of_txn(struct zk_parts *room, const struct txn *txn, struct zk_commit *commit)
+bool zk_parts_of_txn(struct zk_parts *buffer, const struct txn *txn, struct zk_commit *commit)
 {
     const struct txn_header *header = &txn->header;
     struct txn_multi rest = txn->multi;
@@ -137,20 +138,20 @@ bool zk_parts_of_txn(struct zk_parts *room, const struct txn *txn, struct zk_com
         return true;
     }
     if (header->type == OP_CLOSE_SESSION) {
-        if (!parts_of_close(room, txn, commit)) {
+        if (!parts_of_close(buffer, txn, commit)) {
             return false;
         }
-    } else if (!mem_reserve(room->mem, &room->parts, &room->part_room, count,
-                            sizeof(*room->parts))) {
+    } else if (!mem_reserve(buffer->mem, &buffer->parts, &buffer->part_room, count,
+                            sizeof(*buffer->parts))) {
         return false;
     } else if (header->type != OP_MULTI) {
-        part_of_txn(txn, &room->parts[commit->part_count++]);
+        part_of_txn(txn, &buffer->parts[commit->part_count++]);
     } else {
         while (txn_multi_next(&rest, txn, &sub)) {
-            part_of_txn(&sub, &room->parts[commit->part_count++]);
+            part_of_txn(&sub, &buffer->parts[commit->part_count++]);
         }
     }
-    commit->parts = room->parts;
+    commit->parts = buffer->parts;
     return true;
 }
 
@@ -204,7 +205,8 @@ static void found_of_reply(const struct wire_reply *reply, struct zk_found *foun
     found->stat = stat;
 }
 
-const struct zk_found *zk_parts_of_answer(struct zk_parts *room, const struct client_answer *answer,
+const struct zk_found *zk_parts_of_answer(struct zk_parts *buffer,
+                                          const struct client_answer *answer,
                                           const struct zk_call *call)
 {
     bool many = answer->op == OP_MULTI || answer->op == OP_MULTI_READ;
@@ -212,25 +214,27 @@ const struct zk_found *zk_parts_of_answer(struct zk_parts *room, const struct cl
     struct wire_multi rest = answer->reply.multi;
     struct wire_result result;
 
-    if (!mem_reserve(room->mem, &room->found, &room->found_room, count, sizeof(*room->found)) ||
-        !mem_reserve(room->mem, &room->stats, &room->stat_room, count, sizeof(*room->stats)) ||
+    if (!mem_reserve(buffer->mem, &buffer->found, &buffer->found_room, count,
+                     sizeof(*buffer->found)) ||
+        !mem_reserve(buffer->mem, &buffer->stats, &buffer->stat_room, count,
+                     sizeof(*buffer->stats)) ||
         (many && (!answer->has_reply || rest.count != count))) {
         return NULL;
     }
     for (uint32_t i = 0; i < count; i++) {
-        struct zk_found *found = &room->found[i];
+        struct zk_found *found = &buffer->found[i];
 
         *found = (struct zk_found){.code = answer->code};
         if (!many) {
             if (answer->has_reply) {
-                found_of_reply(&answer->reply, found, &room->stats[i]);
+                found_of_reply(&answer->reply, found, &buffer->stats[i]);
             }
         } else if (wire_result_next(&rest, &result)) {
             found->code = result.type == OP_ERROR ? result.err : ZK_OK;
             if (result.type != OP_ERROR) {
-                found_of_reply(&result.reply, found, &room->stats[i]);
+                found_of_reply(&result.reply, found, &buffer->stats[i]);
             }
         }
     }
-    return room->found;
+    return buffer->found;
 }

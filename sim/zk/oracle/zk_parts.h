@@ -16,17 +16,18 @@ struct zk_parts {
     struct zk_stat *stats;
     uint32_t part_room, found_room, stat_room;
 };
-void zk_parts_init(struct zk_parts *room, struct mem *mem);
+void zk_parts_init(struct zk_parts *buffer, struct mem *mem);
 /* The hash of an access list. */
 uint64_t zk_parts_acl(struct acl_list list);
 
 /* Fill call->op and call->parts, with copies of the paths from `mem`. False: no memory. */
 bool zk_parts_of_request(struct mem *mem, const struct wire_request *request, struct zk_call *call);
 /* Paths point into the bytes of the transaction. False: no memory. */
-bool zk_parts_of_txn(struct zk_parts *room, const struct txn *txn, struct zk_commit *commit);
+bool zk_parts_of_txn(struct zk_parts *buffer, const struct txn *txn, struct zk_commit *commit);
 /* One item for each part of `call`, at least one. NULL: no memory, or the response has no
  * information about the parts. */
-const struct zk_found *zk_parts_of_answer(struct zk_parts *room, const struct client_answer *answer,
+const struct zk_found *zk_parts_of_answer(struct zk_parts *buffer,
+                                          const struct client_answer *answer,
                                           const struct zk_call *call);
 
 #endif

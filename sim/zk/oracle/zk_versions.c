@@ -4,18 +4,18 @@
 
 #define VERSIONS_FIRST 64u
 
-static bool versions_grow(struct zk_versions *versions, uint32_t room)
+static bool versions_grow(struct zk_versions *versions, uint32_t capacity)
 {
-    uint8_t *at = room <= versions->room
+    uint8_t *at = capacity <= versions->room
                       ? NULL
                       : mem_grow(versions->mem, versions->at, versions->room * versions->size,
-                                 room * versions->size);
+                                 capacity * versions->size);
 
     if (at == NULL) {
         return false;
     }
     versions->at = at;
-    versions->room = room;
+    versions->room = capacity;
     return true;
 }
 

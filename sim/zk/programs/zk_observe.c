@@ -217,7 +217,7 @@ void zk_observe_txn(struct zk_run *zk, uint32_t process, struct span bytes)
     struct history_txn *proposal = &zk->programs.proposal;
     struct txn_header header;
     struct zk_txn *known;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (txn_decode_header(bytes, &header) != ERR_OK) {
@@ -232,7 +232,7 @@ void zk_observe_txn(struct zk_run *zk, uint32_t process, struct span bytes)
         return;
     }
     if (known != NULL && (known->committed || !zk->standalone)) {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "%s has a transaction at zxid ", sim_name(zk->run->sim, process));
         zk_text_zxid(&text, header.zxid);
         text_str(&text, " that differs from the proposal");

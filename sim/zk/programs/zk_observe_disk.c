@@ -174,10 +174,10 @@ void zk_observe_start(struct zk_run *zk, uint32_t process)
     server->accepted = found.accepted;
     server->current = found.current;
     if (found.accepted < zk->servers[process].accepted_durable && !zk->servers[process].forgiven) {
-        char room[ZK_WORDS_MAX];
+        char buffer[ZK_WORDS_MAX];
         struct text text;
 
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "%s: after a restart, acceptedEpoch has decreased from %lld to %lld",
                     sim_name(zk->run->sim, process), (long long)program->accepted_told,
                     (long long)found.accepted);

@@ -88,12 +88,12 @@ static uint32_t server_files(struct guest_run *run, uint32_t process, struct byt
     const struct zk_run *zk = run->state;
     enum program_kind kind = zk->programs.processes[process].kind;
     struct span rest = sim_config(run->sim, process);
-    char room[24];
+    char buffer[24];
     struct text id;
 
-    text_init(&id, room, sizeof(room));
+    text_init(&id, buffer, sizeof(buffer));
     text_format(&id, "%lld\n", (long long)zk_sid(zk, process));
-    bytes_raw(scratch, room, id.len);
+    bytes_raw(scratch, buffer, id.len);
     bytes_raw(scratch, own, sizeof(own) - 1);
     while (rest.len > 0) {
         struct span line = take_line(&rest);
@@ -215,17 +215,17 @@ static const struct program_setup *fill_action(struct guest_run *run, uint32_t t
                                                const struct program_setup *setup)
 {
     const struct zk_run *zk = run->state;
-    char room[ZK_SERVERS_MAX * sizeof(",s255:2181")];
+    char buffer[ZK_SERVERS_MAX * sizeof(",s255:2181")];
     struct text hosts;
 
-    text_init(&hosts, room, sizeof(room));
+    text_init(&hosts, buffer, sizeof(buffer));
     for (uint32_t server = 0; server < zk->server_count; server++) {
         text_format(&hosts, "%s%s:2181", server == 0 ? "" : ",", sim_name(run->sim, server));
     }
     return programs_fill(
         run, command, setup,
         (const struct program_placeholder[]){
-            {"{hosts}", span_text(room), NULL},
+            {"{hosts}", span_text(buffer), NULL},
             {"{target}", span_text(target == SIM_NONE ? "" : sim_name(run->sim, target)), NULL},
             {"{data}", span_text(DATA_FOLDER), NULL},
             {0}});
@@ -328,7 +328,7 @@ static void client_receives(struct zk_run *zk, const struct sim_event *event)
 {
     struct zk_observed *client = zk_observed(zk, event->process);
     const struct sim_record *record = event->record;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
     if (event->port != ZK_PORT_CLIENT || record->name == NULL ||
@@ -337,7 +337,7 @@ static void client_receives(struct zk_run *zk, const struct sim_event *event)
     }
     *client = (struct zk_observed){
         .conn = event->conn, .peer = event->peer, .connected = record->fields[1].value > 0};
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     if (client->connected) {
         guest_program_works(zk->run, event->process);
         text_format(&text, "connected to %s with session 0x%llx (timeout %lld ms)",
@@ -348,7 +348,7 @@ static void client_receives(struct zk_run *zk, const struct sim_event *event)
         text_format(&text, "learns from %s that its session has expired",
                     sim_name(zk->run->sim, event->peer));
     }
-    guest_say(zk->run, GUEST_SAY_ROLE, event->process, span_make(room, text.len));
+    guest_say(zk->run, GUEST_SAY_ROLE, event->process, span_make(buffer, text.len));
 }
 
 /* This tap comes before that of the runner, so a derived trace event precedes its packet. */
@@ -372,12 +372,12 @@ static enum sim_verdict programs_tap(void *context, struct sim *sim, const struc
 static void say_checks_off(struct sim *sim, void *context, uint64_t argument)
 {
     struct zk_run *zk = context;
-    char room[2 * ZK_WORDS_MAX];
+    char buffer[2 * ZK_WORDS_MAX];
     struct text text;
 
     (void)sim;
     (void)argument;
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "these checks are off (docs/simulate/programs.md):");
     for (uint32_t check = 0; check < ZK_CHECKS; check++) {
         if (zk_check_needs_builtin(zk, check) != NULL) {
@@ -385,7 +385,7 @@ static void say_checks_off(struct sim *sim, void *context, uint64_t argument)
         }
     }
     guest_say_line(zk->run, &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, "checks-off", NULL,
-                                                 span_make(room, text.len)});
+                                                 span_make(buffer, text.len)});
 }
 
 void zk_programs_begin(struct zk_run *zk)

@@ -208,10 +208,10 @@ static bool read_more(struct zk_run *zk, struct zk_read_back *read)
 
 static void conclude(struct zk_run *zk, struct zk_read_back *read, const char *unread)
 {
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     zk_meets(zk, ZK_CHECK_READ_BACK, unread == NULL);
     if (unread == NULL && read->why[0] != 0) {
         text_str(&text, read->why);
@@ -223,7 +223,7 @@ static void conclude(struct zk_run *zk, struct zk_read_back *read, const char *u
     }
     if (read->why[0] == 0 || unread != NULL) {
         guest_say_line(zk->run, &(struct guest_line){GUEST_SAY_ROLE, read->process, "read-back",
-                                                     NULL, span_make(room, text.len)});
+                                                     NULL, span_make(buffer, text.len)});
     }
     read->process++;
     read->until_us = 0;

@@ -211,10 +211,10 @@ static void look_at_log(struct look *look, const struct history *history)
     }
     put_more(look, "log", from - first, " older transactions");
     for (uint64_t at = from; (txn = history_at(history, at)) != NULL; at++) {
-        char room[40];
+        char buffer[40];
         struct text name;
 
-        text_init(&name, room, sizeof(room));
+        text_init(&name, buffer, sizeof(buffer));
         zk_text_zxid(&name, txn->zxid);
         if (!guest_look_same(look->to, "log", span_make(name.at, name.len), txn->hash | 1)) {
             zk_text_txn(begin(look), txn->bytes);
@@ -319,10 +319,10 @@ static void look_at_sessions(struct look *look, const struct tree *tree)
     for (uint32_t i = 0;
          i < LOOK_SESSIONS_MAX && tree_next_session(tree, &walk, &session, &timeout_ms); i++) {
         const struct zk_session *known = zk_session_find(look->zk, session);
-        char room[40];
+        char buffer[40];
         struct text name;
 
-        text_init(&name, room, sizeof(room));
+        text_init(&name, buffer, sizeof(buffer));
         text_str(&name, "0x");
         text_hex(&name, (uint64_t)session);
         text_str(begin(look), "timeout ");

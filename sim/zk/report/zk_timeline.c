@@ -121,10 +121,10 @@ static void say(struct timeline *timeline, enum guest_level level)
     };
     const struct effect *effect = timeline->effect;
     const char *bytes = events[effect->id].bytes;
-    char room[ZK_WORDS_MAX];
+    char buffer[ZK_WORDS_MAX];
     struct text values;
 
-    text_init(&values, room, sizeof(room));
+    text_init(&values, buffer, sizeof(buffer));
     put_field(timeline, events[effect->id].a, effect->a, &values);
     put_field(timeline, events[effect->id].b, effect->b, &values);
     put_field(timeline, events[effect->id].c, effect->c, &values);
@@ -206,24 +206,24 @@ static void mark(struct timeline *timeline, const char *words)
 /* Mark the server that a client is connected to. */
 static void mark_server(struct timeline *timeline, struct span host)
 {
-    char room[48];
+    char buffer[48];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "at ");
     text_span(&text, host);
-    guest_mark(timeline->zk->run, timeline->process, span_make(room, text.len));
+    guest_mark(timeline->zk->run, timeline->process, span_make(buffer, text.len));
 }
 
 static void mark_number(struct timeline *timeline, const char *words, int64_t number)
 {
-    char room[48];
+    char buffer[48];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, words);
     text_i64(&text, number);
-    guest_mark(timeline->zk->run, timeline->process, span_make(room, text.len));
+    guest_mark(timeline->zk->run, timeline->process, span_make(buffer, text.len));
 }
 
 /* ---- election ---- */

@@ -309,7 +309,7 @@ static enum err build(struct guest_run *run, struct text *why)
     int64_t voters = run->options[ZK_OPTION_VOTERS].number;
     int64_t observers = run->options[ZK_OPTION_OBSERVERS].number;
     int64_t joiners = run->options[ZK_OPTION_JOINERS].number;
-    char room[ZK_CONFIG_MAX];
+    char buffer[ZK_CONFIG_MAX];
     struct text text;
     size_t common;
 
@@ -330,7 +330,7 @@ static enum err build(struct guest_run *run, struct text *why)
     sim_set_codec(run->sim, ZK_PORT_QUORUM, &zk_codec_quorum);
     sim_set_codec(run->sim, ZK_PORT_ELECTION, &zk_codec_election);
     sim_set_trace_events(run->sim, zk_trace_words, ZK_TRACE_EVENTS);
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     zk_old_defaults(run->release, run->options, &text);
     if (!zk_sasl_print(run->options, &text, why)) {
         return ERR_FORMAT;
@@ -353,7 +353,7 @@ static enum err build(struct guest_run *run, struct text *why)
             return ERR_LONG;
         }
         if (i == 0) {
-            err = config_try(zk, run->mem, span_make(room, text.len), why);
+            err = config_try(zk, run->mem, span_make(buffer, text.len), why);
             if (err != ERR_OK) {
                 return err;
             }
@@ -367,7 +367,7 @@ static enum err build(struct guest_run *run, struct text *why)
             }
         }
         server_name(run->options, i, name);
-        err = zk_programs_add_server(zk, name, span_make(room, text.len), why);
+        err = zk_programs_add_server(zk, name, span_make(buffer, text.len), why);
         if (err != ERR_OK) {
             return err;
         }
@@ -472,7 +472,7 @@ static enum err add_program(struct guest_run *run, const char *name,
                             const struct guest_value *values, struct text *why)
 {
     struct zk_run *zk = run->state;
-    char room[ZK_CONFIG_MAX];
+    char buffer[ZK_CONFIG_MAX];
     struct text hosts;
     enum err err;
 
@@ -488,13 +488,13 @@ static enum err add_program(struct guest_run *run, const char *name,
             return ERR_FORMAT;
         }
     }
-    text_init(&hosts, room, sizeof(room));
+    text_init(&hosts, buffer, sizeof(buffer));
     err = connect_string_print(run, &values[ZK_CLIENT_SERVERS], &hosts, why);
     if (err != ERR_OK) {
         return err;
     }
     return zk_programs_add_client(zk, name, values[ZK_CLIENT_PROGRAM].text,
-                                  span_make(room, hosts.len), why);
+                                  span_make(buffer, hosts.len), why);
 }
 
 static enum err reader_of(const struct guest_value *values, struct sim_reader *reader,
@@ -517,7 +517,7 @@ static enum err add_client(struct guest_run *run, const char *name,
                            const struct guest_value *values, struct text *why)
 {
     struct zk_run *zk = run->state;
-    char room[ZK_CONFIG_MAX];
+    char buffer[ZK_CONFIG_MAX];
     const struct process_ops *ops = &recipes_ops;
     int64_t xid = values[ZK_CLIENT_XID].number;
     struct zk_client client;
@@ -537,7 +537,7 @@ static enum err add_client(struct guest_run *run, const char *name,
         text_str(why, "xid= must be a 32-bit signed number, and -8 to 0 are reserved");
         return ERR_RANGE;
     }
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "timeout=%" PRId64 "\norder=", values[ZK_CLIENT_TIMEOUT].number / 1000);
     text_span(&text, values[ZK_CLIENT_ORDER].text);
     text_str(&text, "\nreopen=");
@@ -563,13 +563,14 @@ static enum err add_client(struct guest_run *run, const char *name,
         ops = &door_ops;
         name = "127.0.0.1"; /* the address of its clients, for `ip` ACLs */
     }
-    client = (struct zk_client){.process = sim_add(run->sim, name, ops, span_make(room, text.len)),
-                                .server = SIM_NONE,
-                                .first_xid = (int32_t)xid,
-                                .renumbers = span_is(values[ZK_CLIENT_RENUMBER].text, "yes"),
-                                .times_out = !span_is(values[ZK_CLIENT_PINGS].text, "rust"),
-                                .pings_late = !span_is(values[ZK_CLIENT_PINGS].text, "java"),
-                                .asked_ms = (uint32_t)(values[ZK_CLIENT_TIMEOUT].number / 1000)};
+    client =
+        (struct zk_client){.process = sim_add(run->sim, name, ops, span_make(buffer, text.len)),
+                           .server = SIM_NONE,
+                           .first_xid = (int32_t)xid,
+                           .renumbers = span_is(values[ZK_CLIENT_RENUMBER].text, "yes"),
+                           .times_out = !span_is(values[ZK_CLIENT_PINGS].text, "rust"),
+                           .pings_late = !span_is(values[ZK_CLIENT_PINGS].text, "java"),
+                           .asked_ms = (uint32_t)(values[ZK_CLIENT_TIMEOUT].number / 1000)};
     sim_set_reader(run->sim, client.process, reader);
     return zk_client_add(zk, &client) == NULL ? ERR_MEMORY : ERR_OK;
 }
@@ -617,11 +618,11 @@ static const struct guest *with_programs(const struct scn_line *cluster)
     const struct layer layers[] = {
         {.kind = LAYER_PROTOCOL, .guest = &zookeeper_guest, .adopt = zk_programs_adopt},
         programs_layer(true)};
-    char room[40];
+    char buffer[40];
     struct text why;
 
     (void)cluster;
-    text_init(&why, room, sizeof(room));
+    text_init(&why, buffer, sizeof(buffer));
     joined = joined != NULL ? joined : layers_make(layers, ARRAY_COUNT(layers), &why);
     return joined;
 }

@@ -66,10 +66,10 @@ static void warn_pair(struct guest_run *run, const struct properties *pair)
     struct span key = without(pair->key, "zookeeper.");
     enum config_key_kind kind = config_key_kind(key);
     const char *option = option_of(run, key);
-    char room[240];
+    char buffer[240];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, "the key \"");
     text_quoted(&text, key);
     text_str(&text, "\" in config= ");

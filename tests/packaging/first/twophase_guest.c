@@ -107,10 +107,10 @@ static const struct guest_check checks[] = {
 
 static void say(struct guest_run *run, uint32_t process, const char *what, uint64_t transaction)
 {
-    char room[80];
+    char buffer[80];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, what);
     text_str(&text, " transaction ");
     text_u64(&text, transaction);

@@ -190,7 +190,7 @@ struct listing {
 static void list_entry(struct listing *listing, off_t position, const char *name)
 {
     const uint64_t entries_at = arg(listing->thread, 1);
-    const uint32_t room = (uint32_t)arg(listing->thread, 2);
+    const uint32_t capacity = (uint32_t)arg(listing->thread, 2);
     const bool is_old = listing->thread->call.number == SYS_getdents; /* its type comes last */
     const size_t len = strcspn(name, "/");
     const size_t size = (offsetof(struct dirent64, d_name) + len + 1 + 7) / 8 * 8;
@@ -212,7 +212,7 @@ static void list_entry(struct listing *listing, off_t position, const char *name
            offsetof(struct dirent64, d_type));
     memcpy(entry + offsetof(struct dirent64, d_name) - (is_old ? 1 : 0), name, len);
     entry[is_old ? size - 1 : offsetof(struct dirent64, d_type)] = (uint8_t)IFTODT(modes[kind]);
-    listing->end = listing->len + size > room
+    listing->end = listing->len + size > capacity
                        ? -EINVAL
                        : thread_put(listing->thread, entries_at + listing->len, entry, size);
     if (listing->end == 0) {
@@ -284,14 +284,14 @@ int64_t proc_list(struct thread *thread, struct object *folder)
 
 /* ---- links ---- */
 
-static int64_t read_link(struct thread *thread, struct path path, uint64_t text_at, int room)
+static int64_t read_link(struct thread *thread, struct path path, uint64_t text_at, int capacity)
 {
     char target[PATH_BYTES];
     struct proc_node node;
     struct place place;
     size_t len;
 
-    if (room <= 0 || !place_find_in_proc(thread, path, &place)) {
+    if (capacity <= 0 || !place_find_in_proc(thread, path, &place)) {
         return CALL_PASSES;
     }
     node = proc_find(thread, place.path);
@@ -302,7 +302,7 @@ static int64_t read_link(struct thread *thread, struct path path, uint64_t text_
         return node.kind == PROC_MISSING ? refuse_missing(thread, &place, &node) : -EINVAL;
     }
     proc_read_link(&node, target);
-    len = strnlen(target, (size_t)room);
+    len = strnlen(target, (size_t)capacity);
     return tracee_write(thread->tracee, text_at, target, len) ? (int64_t)len : -EFAULT;
 }
 

@@ -97,13 +97,13 @@ static void finish(struct fx *fx, uint64_t tag, enum err err, const char *result
 
 static void take_data(const struct input *in, struct fx *fx)
 {
-    char room[CONFORM_TEXT_MAX];
+    char buffer[CONFORM_TEXT_MAX];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "size=%zu sum=%llu", in->data.span.len,
                 (unsigned long long)checksum(in->data.span, 0));
-    finish(fx, in->data.tag, in->data.err, room);
+    finish(fx, in->data.tag, in->data.err, buffer);
 }
 
 /* Unlike the SDKs of the other languages, a C process must itself read the files that are too large
@@ -155,19 +155,19 @@ static void take_post(struct conform_node *node, const struct input *in, struct 
     struct span rest =
         span_make(whole->at + CONFORM_HEADER_BYTES, whole->len - CONFORM_HEADER_BYTES);
     uint64_t number = peek_u64(whole->at + 1);
-    char room[2 * CONFORM_TEXT_MAX];
+    char buffer[2 * CONFORM_TEXT_MAX];
     struct text text;
 
     if (whole->at[0] == CONFORM_NOTE) {
         text_init(&text, node->text, sizeof(node->text));
         text_span(&text, rest);
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "NOTE from n%u %s", in->post.from + 1, node->text);
-        fx_trace(fx, TRACE_NOTED, number, 0, 0, span_text(room));
+        fx_trace(fx, TRACE_NOTED, number, 0, 0, span_text(buffer));
     } else {
-        text_init(&text, room, sizeof(room));
+        text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "BLOB from n%u", in->post.from + 1);
-        fx_trace(fx, TRACE_UNPACKED, number, rest.len, checksum(rest, 0), span_text(room));
+        fx_trace(fx, TRACE_UNPACKED, number, rest.len, checksum(rest, 0), span_text(buffer));
     }
 }
 
@@ -245,11 +245,11 @@ static void take_ask(struct conform_node *node, const struct input *in, struct f
     static const enum guest_fate fates[] = {GUEST_OP_OK, GUEST_OP_FAILED, GUEST_OP_UNKNOWN};
     enum guest_fate fate = GUEST_OP_OK;
     struct conform_command command;
-    char room[CONFORM_TEXT_MAX];
+    char buffer[CONFORM_TEXT_MAX];
     struct text result;
 
     memcpy(&command, in->ask.span.at, sizeof(command));
-    text_init(&result, room, sizeof(room));
+    text_init(&result, buffer, sizeof(buffer));
     if (command.verb <= VERB_FREAD) {
         run_file_verb(&command, in->ask.tag, fx);
         return;
@@ -280,7 +280,7 @@ static void take_ask(struct conform_node *node, const struct input *in, struct f
     } else {
         ENSURE(!"boom"); /* explode own */
     }
-    answer(fx, in->ask.tag, fate, room);
+    answer(fx, in->ask.tag, fate, buffer);
 }
 
 static void deliver(struct conform_node *node, const struct input *in, struct fx *fx)

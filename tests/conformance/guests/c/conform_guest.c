@@ -167,10 +167,10 @@ static void say_event(struct guest_run *run, const struct sim_event *event)
     const struct guest_trace_event *kind = &trace_events[effect->id - TRACE_FILE];
     const char *names[] = {kind->a, kind->b, kind->c};
     const uint64_t numbers[] = {effect->a, effect->b, effect->c};
-    char room[200];
+    char buffer[200];
     struct text text;
 
-    text_init(&text, room, sizeof(room));
+    text_init(&text, buffer, sizeof(buffer));
     text_str(&text, kind->name);
     for (uint32_t i = 0; i < COUNT(names) && names[i] != NULL; i++) {
         text_format(&text, " %s=%lld", names[i], (long long)numbers[i]);
@@ -179,13 +179,13 @@ static void say_event(struct guest_run *run, const struct sim_event *event)
         text_str(&text, ": ");
         text_span(&text, effect->bytes);
     }
-    guest_say(run, GUEST_SAY_ROLE, event->process, span_text(room));
+    guest_say(run, GUEST_SAY_ROLE, event->process, span_text(buffer));
 }
 
 static void trace(struct guest_run *run, const struct sim_event *event)
 {
     const struct effect *effect = event->effect;
-    char room[100];
+    char buffer[100];
     struct text why;
 
     if (effect->id == TRACE_REQUEST) {
@@ -197,11 +197,11 @@ static void trace(struct guest_run *run, const struct sim_event *event)
     }
     say_event(run, event);
     if (effect->id == TRACE_ASSIGNED && effect->a == 666) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_format(&why, "%s was assigned 666 %.*s at %llu µs", sim_name(run->sim, event->process),
                     (int)effect->bytes.len, (const char *)effect->bytes.at,
                     (unsigned long long)event->now_us);
-        guest_fail(run, "harmless", span_text(room));
+        guest_fail(run, "harmless", span_text(buffer));
     }
 }
 
@@ -226,14 +226,14 @@ static enum sim_verdict tap(struct guest_run *run, const struct sim_event *event
 static void finish(struct guest_run *run)
 {
     const struct world *world = run->state;
-    char room[100];
+    char buffer[100];
     struct text why;
 
     if (world->crashes > run->options[OPTION_CRASHES].number) {
-        text_init(&why, room, sizeof(room));
+        text_init(&why, buffer, sizeof(buffer));
         text_format(&why, "%lld starts and %lld crashes", (long long)world->starts,
                     (long long)world->crashes);
-        guest_fail(run, "few-crashes", span_text(room));
+        guest_fail(run, "few-crashes", span_text(buffer));
     }
 }
 
@@ -272,12 +272,12 @@ static const struct guest_condition conditions[] = {{"equal", PARAMS(PARAM(numbe
 static void look(struct guest_run *run, uint32_t process, struct guest_look *fields)
 {
     const struct conform_node *node = sim_self(run->sim, process);
-    char room[24];
+    char buffer[24];
     struct text value;
 
-    text_init(&value, room, sizeof(room));
+    text_init(&value, buffer, sizeof(buffer));
     text_i64(&value, node->value);
-    guest_look_field(fields, "node", span_text("value"), span_text(room));
+    guest_look_field(fields, "node", span_text("value"), span_text(buffer));
     guest_look_field(fields, "node", span_text("text"), span_text(node->text));
 }
 
