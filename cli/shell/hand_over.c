@@ -84,7 +84,8 @@ static bool admin_receive(int fd, struct admin_answer *answer)
 }
 
 /* Send a request without a body. Prints an error on failure. */
-static bool admin_ask(const struct hand_over *self, const char *what, struct admin_answer *answer)
+static bool admin_request(const struct hand_over *self, const char *what,
+                          struct admin_answer *answer)
 {
     char request[2048];
     const char *why = NULL;
@@ -139,7 +140,7 @@ static int hand_over_refused(const struct hand_over *self, struct admin_answer *
     } else if (why[0] == '\0') {
         snprintf(text, sizeof text,
                  "the server does not support the hand_over command (HTTP status %ld)", status);
-    } else if (status == 409 && admin_ask(self, "GET /commands/leader", answer)) {
+    } else if (status == 409 && admin_request(self, "GET /commands/leader", answer)) {
         admin_copy(answer, "leader_id", leader, sizeof leader);
         admin_copy(answer, "leader_ip", host, sizeof host);
         snprintf(text, sizeof text, "%s; send the command to the leader, which is server %s on %s",
@@ -158,14 +159,14 @@ static int hand_over_run(const struct hand_over *self)
     char leader[32];
     char host[256];
 
-    if (!admin_ask(self, "POST /commands/hand_over", &answer)) {
+    if (!admin_request(self, "POST /commands/hand_over", &answer)) {
         return CLI_VIOLATED;
     }
     took_us = cli_wall_us() - took_us;
     if (answer.status != 200) {
         return hand_over_refused(self, &answer);
     }
-    if (!admin_ask(self, "GET /commands/leader", &answer)) {
+    if (!admin_request(self, "GET /commands/leader", &answer)) {
         return CLI_VIOLATED;
     }
     admin_copy(&answer, "leader_id", leader, sizeof leader);

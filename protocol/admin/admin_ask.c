@@ -1,4 +1,4 @@
-/* admin_ask.c - AdminServer commands: lookup, arguments, and the small commands.
+/* admin_request.c - AdminServer commands: lookup, arguments, and the small commands.
  *
  * Source: Apache Commands, CommandResponse, JettyAdminServer. */
 #include "protocol/admin/admin_commands.h"
@@ -8,25 +8,25 @@
 
 /* ---- small commands ---- */
 
-static void ask_nothing(const struct admin_ask *ask, struct json *json)
+static void ask_nothing(const struct admin_request *ask, struct json *json)
 {
     (void)ask;
     (void)json;
 }
 
-static void ask_crst(const struct admin_ask *ask, struct json *json)
+static void ask_crst(const struct admin_request *ask, struct json *json)
 {
     (void)json;
     connections_reset_views(ask->admin->connections);
 }
 
-static void ask_srst(const struct admin_ask *ask, struct json *json)
+static void ask_srst(const struct admin_request *ask, struct json *json)
 {
     (void)json;
     metrics_reset(ask->admin->metrics);
 }
 
-static void ask_orst(const struct admin_ask *ask, struct json *json)
+static void ask_orst(const struct admin_request *ask, struct json *json)
 {
     (void)json;
     struct zab_leader *leader = admin_serves_observers(ask->admin);
@@ -36,17 +36,17 @@ static void ask_orst(const struct admin_ask *ask, struct json *json)
     }
 }
 
-static void ask_isro(const struct admin_ask *ask, struct json *json)
+static void ask_isro(const struct admin_request *ask, struct json *json)
 {
     json_put_bool(json, "read_only", ask->admin->read_only);
 }
 
-static void ask_gtmk(const struct admin_ask *ask, struct json *json)
+static void ask_gtmk(const struct admin_request *ask, struct json *json)
 {
     json_put_i64(json, "tracemask", *ask->admin->trace_mask);
 }
 
-static void ask_stmk(const struct admin_ask *ask, struct json *json)
+static void ask_stmk(const struct admin_request *ask, struct json *json)
 {
     struct span text;
     struct bytes why;
@@ -68,7 +68,7 @@ static void ask_stmk(const struct admin_ask *ask, struct json *json)
     bytes_drop(&why);
 }
 
-static void ask_dirs(const struct admin_ask *ask, struct json *json)
+static void ask_dirs(const struct admin_request *ask, struct json *json)
 {
     uint64_t data_bytes;
     uint64_t log_bytes;
@@ -78,7 +78,7 @@ static void ask_dirs(const struct admin_ask *ask, struct json *json)
     json_put_i64(json, "logdir_size", (int64_t)log_bytes);
 }
 
-static void ask_lsnp(const struct admin_ask *ask, struct json *json)
+static void ask_lsnp(const struct admin_request *ask, struct json *json)
 {
     char buffer[24];
     struct text text;
@@ -94,7 +94,7 @@ static void ask_lsnp(const struct admin_ask *ask, struct json *json)
 
 /* Commands of 3.9 that are not answered at once. They are in the list, but requested in another way
  * (admin.h). */
-static void ask_slowly(const struct admin_ask *ask, struct json *json)
+static void ask_slowly(const struct admin_request *ask, struct json *json)
 {
     admin_json_error(ask, json,
                      span_text("this command needs its own HTTP request: GET for snapshot, or POST "
@@ -106,7 +106,7 @@ static void ask_slowly(const struct admin_ask *ask, struct json *json)
 struct command {
     const char *names[3]; /* the first one is in the answer */
     bool served;          /* only while clients are served */
-    void (*write)(const struct admin_ask *ask, struct json *json);
+    void (*write)(const struct admin_request *ask, struct json *json);
 };
 
 /* Sorted by first name, which is the order of the index page. */
@@ -175,12 +175,12 @@ bool admin_find_argument(struct span arguments, const char *key, struct span *va
     return false;
 }
 
-bool admin_ask_argument(const struct admin_ask *ask, const char *key, struct span *value)
+bool admin_ask_argument(const struct admin_request *ask, const char *key, struct span *value)
 {
     return admin_find_argument(ask->arguments, key, value);
 }
 
-void admin_json_error(const struct admin_ask *ask, struct json *json, struct span why)
+void admin_json_error(const struct admin_request *ask, struct json *json, struct span why)
 {
     json_put_text(json, "error", why);
     *ask->failed = true;
@@ -203,7 +203,7 @@ static void write_json(const struct admin *admin, struct span line, struct span 
 {
     static const char not_serving[] = "This ZooKeeper instance is not currently serving requests";
     bool failed = false;
-    const struct admin_ask ask = {.admin = admin, .arguments = arguments, .failed = &failed};
+    const struct admin_request ask = {.admin = admin, .arguments = arguments, .failed = &failed};
     const struct command *command = command_find(line);
     struct json *json = &admin->report->json;
     bool begun = admin->report->begun;

@@ -39,17 +39,17 @@ static void put_topic(const struct admin *admin, enum admin_topic topic, struct 
     }
 }
 
-void admin_json_monitor(const struct admin_ask *ask, struct json *json)
+void admin_json_monitor(const struct admin_request *ask, struct json *json)
 {
     put_topic(ask->admin, ADMIN_METRICS, json);
 }
 
-void admin_json_environment(const struct admin_ask *ask, struct json *json)
+void admin_json_environment(const struct admin_request *ask, struct json *json)
 {
     put_topic(ask->admin, ADMIN_FACTS, json);
 }
 
-void admin_json_configuration(const struct admin_ask *ask, struct json *json)
+void admin_json_configuration(const struct admin_request *ask, struct json *json)
 {
     static const char *const names[][2] = {
         {"clientPort", "client_port"},
@@ -119,7 +119,7 @@ static void put_server_stats(const struct admin *admin, const struct admin_stats
     json_map_end(json);
 }
 
-void admin_json_server_stats(const struct admin_ask *ask, struct json *json)
+void admin_json_server_stats(const struct admin_request *ask, struct json *json)
 {
     const struct admin *admin = ask->admin;
     char buffer[ADMIN_TEXT_MAX];
@@ -260,7 +260,7 @@ static void put_comments(struct bytes *out, struct span *rest, uint32_t count)
 }
 
 /* The server's own parser finds the pairs, so no syntax that it accepts can hide a key. */
-void admin_json_initial_configuration(const struct admin_ask *ask, struct json *json)
+void admin_json_initial_configuration(const struct admin_request *ask, struct json *json)
 {
     const struct span text = own_text(ask->admin);
     struct span rest = text;
@@ -366,7 +366,7 @@ static void put_property(struct json *json, struct bytes *name, struct span key,
 
 /* Facts of the machine under Java's names, and the settings that are system properties in Apache. A
  * key that is written twice is shown twice, so that the mistake can be seen. */
-void admin_json_system_properties(const struct admin_ask *ask, struct json *json)
+void admin_json_system_properties(const struct admin_request *ask, struct json *json)
 {
     static const char *const shown[] = {"os.arch",  "os.name",   "os.version",
                                         "user.dir", "user.home", "user.name"};
@@ -435,7 +435,7 @@ static void put_client_address(const struct admin *admin, const struct member *m
     json_put_text(json, "client_address", span_make(buffer, text.len));
 }
 
-void admin_json_voting_view(const struct admin_ask *ask, struct json *json)
+void admin_json_voting_view(const struct admin_request *ask, struct json *json)
 {
     const struct membership *membership = ask->admin->membership;
 
@@ -463,7 +463,7 @@ static int64_t leader_of(const struct admin *admin)
     return admin->role == ROLE_LEADING ? admin->config->own_id : admin->follows;
 }
 
-void admin_json_leader(const struct admin_ask *ask, struct json *json)
+void admin_json_leader(const struct admin_request *ask, struct json *json)
 {
     const struct admin *admin = ask->admin;
     const struct member *leader;
@@ -589,7 +589,7 @@ static const char *zab_state(const struct admin *admin)
     UNREACHABLE();
 }
 
-void admin_json_zabstate(const struct admin_ask *ask, struct json *json)
+void admin_json_zabstate(const struct admin_request *ask, struct json *json)
 {
     const struct admin *admin = ask->admin;
     const struct member *own;

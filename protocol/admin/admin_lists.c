@@ -81,12 +81,12 @@ static void put_connections(const struct admin *admin, bool brief, struct json *
     }
 }
 
-void admin_json_connections(const struct admin_ask *ask, struct json *json)
+void admin_json_connections(const struct admin_request *ask, struct json *json)
 {
     put_connections(ask->admin, false, json);
 }
 
-void admin_json_stats(const struct admin_ask *ask, struct json *json)
+void admin_json_stats(const struct admin_request *ask, struct json *json)
 {
     if (!ask->admin->report->begun) {
         admin_json_server_stats(ask, json);
@@ -154,7 +154,7 @@ static void put_groups(const struct admin *admin, const char *key,
     }
 }
 
-void admin_json_dump(const struct admin_ask *ask, struct json *json)
+void admin_json_dump(const struct admin_request *ask, struct json *json)
 {
     if (!ask->admin->report->begun) {
         put_expiries(ask->admin, json);
@@ -169,7 +169,7 @@ struct zab_leader *admin_serves_observers(const struct admin *admin)
     return admin->leader != NULL ? admin->leader : admin->master;
 }
 
-void admin_json_observers(const struct admin_ask *ask, struct json *json)
+void admin_json_observers(const struct admin_request *ask, struct json *json)
 {
     const struct zab_leader *leader = admin_serves_observers(ask->admin);
     const struct zab_peer *peer = NULL;
@@ -199,7 +199,7 @@ void admin_json_observers(const struct admin_ask *ask, struct json *json)
 
 /* ---- watches of the data table ---- */
 
-void admin_json_watch_summary(const struct admin_ask *ask, struct json *json)
+void admin_json_watch_summary(const struct admin_request *ask, struct json *json)
 {
     struct watch_counts counts;
 
@@ -209,19 +209,19 @@ void admin_json_watch_summary(const struct admin_ask *ask, struct json *json)
     json_put_i64(json, "num_total_watches", (int64_t)counts.data_watches);
 }
 
-void admin_json_watches(const struct admin_ask *ask, struct json *json)
+void admin_json_watches(const struct admin_request *ask, struct json *json)
 {
     put_groups(ask->admin, "session_id_to_watched_paths", admin_put_watches_by_conn, json);
 }
 
-void admin_json_watches_by_path(const struct admin_ask *ask, struct json *json)
+void admin_json_watches_by_path(const struct admin_request *ask, struct json *json)
 {
     put_groups(ask->admin, "path_to_session_ids", admin_put_watches_by_path, json);
 }
 
 /* ---- digests ---- */
 
-void admin_json_digests(const struct admin_ask *ask, struct json *json)
+void admin_json_digests(const struct admin_request *ask, struct json *json)
 {
     const struct admin_digest *kept;
 

@@ -24,9 +24,9 @@ struct slot {
 /* Of two successive seeds, at most one is not dense. Each shard needs the time of a failover. */
 bool calibration_is_needed(const struct campaign_settings *settings)
 {
-    struct random_ask first = settings->ask;
-    struct random_ask second = settings->ask;
-    struct random_ask last = settings->ask;
+    struct world_options first = settings->ask;
+    struct world_options second = settings->ask;
+    struct world_options last = settings->ask;
 
     first.seed = settings->print ? settings->first : settings->whole_first;
     last.seed = settings->print ? settings->first : settings->whole_last;
@@ -44,7 +44,7 @@ static bool play(void *context, uint64_t task, void *buffer)
 {
     const struct job *job = context;
     struct slot *slot = buffer;
-    struct random_ask ask = job->settings->ask;
+    struct world_options ask = job->settings->ask;
     struct mem_heap heap;
     struct bytes text;
     bool played = true;
@@ -164,7 +164,7 @@ bool calibration_run(const struct campaign_settings *settings, struct calibratio
                                 .work = play,
                                 .take = take,
                                 .wait = show_progress};
-    struct random_ask ask = settings->ask;
+    struct world_options ask = settings->ask;
     enum workers_end end;
     const char *why;
 

@@ -21,10 +21,10 @@ struct guided_slot {
     uint32_t marks[]; /* see search_mark */
 };
 /* The places that a world of this protocol can reach, and the size of a slot for them. */
-struct search_places guided_places(const struct random_ask *ask);
+struct search_places guided_places(const struct world_options *ask);
 size_t guided_slot_bytes(struct search_places places);
 /* In a worker: run the world of the slot. False if it could not be run, or was interrupted. */
-bool guided_play(const struct random_ask *ask, struct bytes *text, struct guided_slot *slot);
+bool guided_play(const struct world_options *ask, struct bytes *text, struct guided_slot *slot);
 
 /* ---- corpus directories: guided_corpus.c ---- */
 #define GUIDED_CORPUS_MAX 100000u
@@ -35,7 +35,7 @@ struct guided_corpus {
     uint32_t changed; /* files that no longer generate the world that they were written for */
 };
 /* Add the worlds of a directory. Warns about unusable files. Prints an error on failure. */
-bool guided_corpus_read(struct guided_corpus *corpus, const struct random_ask *ask,
+bool guided_corpus_read(struct guided_corpus *corpus, const struct world_options *ask,
                         const char *directory);
 /* Sort the worlds by cost, and remove duplicates. */
 void guided_corpus_sort(struct guided_corpus *corpus);

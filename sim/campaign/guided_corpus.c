@@ -99,8 +99,8 @@ static bool make_room(struct guided_corpus *corpus, const char *directory)
 }
 
 /* The file's own hash is not trusted: it only shows whether the world has changed. */
-static void add_file(struct guided_corpus *corpus, const struct random_ask *ask, const char *path,
-                     struct bytes *text)
+static void add_file(struct guided_corpus *corpus, const struct world_options *ask,
+                     const char *path, struct bytes *text)
 {
     struct genome_file *file = &corpus->files[corpus->count];
     char buffer[300];
@@ -126,7 +126,7 @@ static int is_world(const struct dirent *entry)
            strcmp(entry->d_name + len - strlen(SUFFIX), SUFFIX) == 0;
 }
 
-bool guided_corpus_read(struct guided_corpus *corpus, const struct random_ask *ask,
+bool guided_corpus_read(struct guided_corpus *corpus, const struct world_options *ask,
                         const char *directory)
 {
     struct dirent **entries;

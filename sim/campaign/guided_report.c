@@ -76,7 +76,7 @@ static bool write_finding(const struct campaign_settings *settings, const struct
                           uint64_t hash, struct campaign_kind *kind)
 {
     struct draws_script script;
-    struct random_ask ask = genome_ask(genome, &settings->ask, &script, NULL);
+    struct world_options ask = genome_ask(genome, &settings->ask, &script, NULL);
     char directory[PATH_MAX + 16];
     char stem[CAMPAIGN_STEM_BYTES] = "";
     char id[17];
@@ -224,7 +224,8 @@ static void shrink(struct guided_report *report, const struct campaign_kind *kin
                    struct guided_finding *found)
 {
     struct draws_script script;
-    const struct random_ask ask = genome_ask(&found->genome, &report->settings->ask, &script, NULL);
+    const struct world_options ask =
+        genome_ask(&found->genome, &report->settings->ask, &script, NULL);
     char from[CAMPAIGN_AGAIN_BYTES];
     const struct campaign_file file = {.path = found->shrunk,
                                        .world = from,

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct search_places guided_places(const struct random_ask *ask)
+struct search_places guided_places(const struct world_options *ask)
 {
     return (struct search_places){
         .edges = protocol_traits_of(ask->guest).has_edge_counters ? edges_count() : 0,
@@ -57,12 +57,12 @@ static void take_marks(const struct reach *reach, struct search_places places,
     slot->mark_count = count;
 }
 
-bool guided_play(const struct random_ask *asked, struct bytes *text, struct guided_slot *slot)
+bool guided_play(const struct world_options *asked, struct bytes *text, struct guided_slot *slot)
 {
     const struct search_places places = guided_places(asked);
     struct reach *reach = calloc(1, sizeof(*reach) + places.probes * sizeof(campaign_probes));
     struct draws_script script;
-    const struct random_ask ask = genome_ask(&slot->genome, asked, &script, NULL);
+    const struct world_options ask = genome_ask(&slot->genome, asked, &script, NULL);
     bool good;
 
     if (places.edges > 0) {

@@ -25,7 +25,7 @@ static void take_options(struct hardness_report *report, const struct scenario *
 void hardness_begin(struct hardness_report *report, const struct campaign_settings *settings)
 {
     const struct calibration_result *calibration = settings->calibration;
-    struct random_ask ask = settings->ask;
+    struct world_options ask = settings->ask;
     char note[CAMPAIGN_NOTE_BYTES];
     struct scenario *world;
     struct mem_heap heap;

@@ -126,7 +126,7 @@ static bool write_example(void *context, uint64_t task, void *slot)
 {
     const struct page *page = context;
     const struct example *example = &page->examples[task];
-    struct random_ask ask = campaign_only(&page->settings->ask, example->only);
+    struct world_options ask = campaign_only(&page->settings->ask, example->only);
     char world[CAMPAIGN_AGAIN_BYTES];
     char path[PATH_MAX + sizeof(example->name) + 8];
     const struct campaign_file file = {

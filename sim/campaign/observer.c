@@ -323,7 +323,7 @@ static void on_open(void *context, struct run *run)
     }
 }
 
-void observer_init(struct observer *observer, const struct random_ask *ask,
+void observer_init(struct observer *observer, const struct world_options *ask,
                    struct calibration *learned)
 {
     const bool by_decisions = random_tests_locking(ask);

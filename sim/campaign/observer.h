@@ -50,7 +50,7 @@ struct observer {
 };
 
 /* `learned` must be empty. */
-void observer_init(struct observer *observer, const struct random_ask *ask,
+void observer_init(struct observer *observer, const struct world_options *ask,
                    struct calibration *learned);
 /* Call this after the run, which has lasted until `end_us`. */
 void observer_finish(struct observer *observer, const struct run *run, uint64_t end_us);

@@ -20,7 +20,7 @@
 
 #define PATH_BYTES (PATH_MAX + 128)
 
-bool campaign_put_world(const struct random_ask *ask, struct bytes *out, char *note)
+bool campaign_put_world(const struct world_options *ask, struct bytes *out, char *note)
 {
     struct scenario *scenario = campaign_parse(ask, out, note);
 
@@ -38,13 +38,13 @@ static void page_of(const char *path, const char *ending, char page[PATH_BYTES])
     snprintf(page, PATH_BYTES, "%.*s%s", (int)strlen(path) - 4, path, ending);
 }
 
-static bool has_own_workload(const struct random_ask *ask)
+static bool has_own_workload(const struct world_options *ask)
 {
     return random_base_replaces(ask->base, "workload") ||
            random_base_has(ask->base, "tests", "every");
 }
 
-static void put_comments(const struct random_ask *ask, const char *world,
+static void put_comments(const struct world_options *ask, const char *world,
                          const struct campaign_kind *kind, struct span lines, struct bytes *out)
 {
     char how[CLI_TESTED_BYTES + 300];
@@ -66,7 +66,7 @@ static void put_comments(const struct random_ask *ask, const char *world,
     cli_whole_put_comments(&origin, &whole, lines, out);
 }
 
-bool campaign_put_whole(const struct random_ask *ask, const char *world,
+bool campaign_put_whole(const struct world_options *ask, const char *world,
                         const struct campaign_kind *kind, struct bytes *out)
 {
     char note[CAMPAIGN_NOTE_BYTES];
@@ -89,7 +89,7 @@ bool campaign_put_whole(const struct random_ask *ask, const char *world,
     return good;
 }
 
-enum campaign_written campaign_write_whole(const struct random_ask *ask,
+enum campaign_written campaign_write_whole(const struct world_options *ask,
                                            const struct campaign_file *file)
 {
     struct mem_heap heap;
@@ -112,7 +112,7 @@ enum campaign_written campaign_write_whole(const struct random_ask *ask,
     return good ? CAMPAIGN_WRITTEN : CAMPAIGN_NOT_WRITTEN;
 }
 
-enum campaign_written campaign_write_shrunk(const struct random_ask *ask,
+enum campaign_written campaign_write_shrunk(const struct world_options *ask,
                                             const struct campaign_file *file)
 {
     struct shrink_watch watch;
@@ -166,7 +166,7 @@ enum campaign_written campaign_write_shrunk(const struct random_ask *ask,
 /* Write the page of the original world next to that of the shrunk file, as
  * DIR/NAME-SEED-world.html. That world still has randomness, so its page can show when the
  * violation became likely. */
-static void view_world(const struct random_ask *ask, const char *path)
+static void view_world(const struct world_options *ask, const char *path)
 {
     struct mem_heap heap;
     struct bytes text;
@@ -187,7 +187,7 @@ static void view_world(const struct random_ask *ask, const char *path)
 #define SHRINK_GRACE_MS 10000u /* after Ctrl-C, the worker may complete its last draft */
 
 struct apart {
-    const struct random_ask *ask;
+    const struct world_options *ask;
     const struct campaign_file *file;
     enum campaign_written written;
 };
@@ -214,7 +214,7 @@ static bool apart_take(void *context, uint64_t task, void *slot, const char *dea
     return true;
 }
 
-enum campaign_written campaign_write_apart(const struct random_ask *ask,
+enum campaign_written campaign_write_apart(const struct world_options *ask,
                                            const struct campaign_file *file)
 {
     struct apart apart = {.ask = ask, .file = file, .written = CAMPAIGN_NOT_WRITTEN};
@@ -231,9 +231,9 @@ enum campaign_written campaign_write_apart(const struct random_ask *ask,
     return apart.written;
 }
 
-int campaign_show(const struct random_ask *asked, const char *profile, uint64_t seed)
+int campaign_show(const struct world_options *asked, const char *profile, uint64_t seed)
 {
-    struct random_ask ask = *asked;
+    struct world_options ask = *asked;
     struct mem_heap heap;
     struct bytes text;
     char note[CAMPAIGN_NOTE_BYTES];

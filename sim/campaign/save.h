@@ -22,20 +22,20 @@ enum campaign_written {
     CAMPAIGN_WRITTEN,
     CAMPAIGN_WRITTEN_ROUGH /* shrinking was stopped early */
 };
-enum campaign_written campaign_write_whole(const struct random_ask *ask,
+enum campaign_written campaign_write_whole(const struct world_options *ask,
                                            const struct campaign_file *file);
-enum campaign_written campaign_write_shrunk(const struct random_ask *ask,
+enum campaign_written campaign_write_shrunk(const struct world_options *ask,
                                             const struct campaign_file *file);
 /* The same in a worker process, since shrinking runs other scenarios, which may end the program. */
-enum campaign_written campaign_write_apart(const struct random_ask *ask,
+enum campaign_written campaign_write_apart(const struct world_options *ask,
                                            const struct campaign_file *file);
 /* Write the world as it was generated. Returns false if it is invalid, and then sets `note`. */
-bool campaign_put_world(const struct random_ask *ask, struct bytes *out, char *note);
+bool campaign_put_world(const struct world_options *ask, struct bytes *out, char *note);
 /* Print the world of a seed, and return the exit code. */
-int campaign_show(const struct random_ask *ask, const char *profile, uint64_t seed);
+int campaign_show(const struct world_options *ask, const char *profile, uint64_t seed);
 /* The text of a file with the whole world. `kind` is its finding and `world` the options that
  * generate it, or both are NULL. Prints an error on failure. */
-bool campaign_put_whole(const struct random_ask *ask, const char *world,
+bool campaign_put_whole(const struct world_options *ask, const char *world,
                         const struct campaign_kind *kind, struct bytes *out);
 
 #endif

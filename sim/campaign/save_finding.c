@@ -60,7 +60,7 @@ static bool has_shrunk_file(void *context, const char *stem)
     return (!kind->view || access(page, F_OK) == 0) && read_shrunk(kind);
 }
 
-static void shrink(const struct campaign_settings *settings, struct random_ask ask,
+static void shrink(const struct campaign_settings *settings, struct world_options ask,
                    const char *world, struct campaign_kind *kind)
 {
     const struct campaign_file file = {.path = kind->file,
@@ -83,7 +83,7 @@ void campaign_save(const struct campaign_settings *settings, const struct campai
                    struct campaign_kind *kind, bool shrinks)
 {
     const struct decimal seed = decimal_u64(kind->first_seed);
-    struct random_ask ask = campaign_only(&settings->ask, kind->only);
+    struct world_options ask = campaign_only(&settings->ask, kind->only);
     struct campaign_claim claim = {.directory = settings->save,
                                    .name = kind->name,
                                    .id = seed.at,

@@ -14,7 +14,7 @@ struct campaign_shard {
 };
 
 struct campaign_settings {
-    struct random_ask ask;
+    struct world_options ask;
     const struct calibration_result *calibration; /* NULL without dense worlds */
     const char *profile, *save, *report, *corpus, *junit, *seeds;
     struct known_findings known;

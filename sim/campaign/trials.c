@@ -10,9 +10,9 @@
 
 #include <string.h>
 
-struct random_ask campaign_only(const struct random_ask *ask, uint32_t only)
+struct world_options campaign_only(const struct world_options *ask, uint32_t only)
 {
-    struct random_ask less = *ask;
+    struct world_options less = *ask;
 
     if (only != CAMPAIGN_ROW_SEVERAL) {
         less.omit |= campaign_maker()->behaviours &
@@ -111,10 +111,10 @@ static enum campaign_effect effect_of(const struct trial *trial, const struct tr
 }
 
 /* Run the trial. Its finding becomes that of the seed, unless the seed already has one. */
-static bool try_only(const struct random_ask *ask, uint32_t only, struct bytes *text,
+static bool try_only(const struct world_options *ask, uint32_t only, struct bytes *text,
                      struct trial *trial, struct campaign_outcome *seed)
 {
-    const struct random_ask less = campaign_only(ask, only);
+    const struct world_options less = campaign_only(ask, only);
 
     if (stop_asked() || !campaign_watch(&less, text, &trial->outcome, &trial->conduct)) {
         return false;
@@ -126,7 +126,7 @@ static bool try_only(const struct random_ask *ask, uint32_t only, struct bytes *
     return true;
 }
 
-bool campaign_play_trials(const struct random_ask *ask, struct bytes *text,
+bool campaign_play_trials(const struct world_options *ask, struct bytes *text,
                           struct campaign_outcome *outcome, campaign_probes *probes)
 {
     kind_set behaviours = campaign_maker()->kinds_of(ask) & campaign_maker()->behaviours;

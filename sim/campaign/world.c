@@ -83,7 +83,7 @@ static void note_line(char *note, struct span world, uint32_t number, const char
     }
 }
 
-struct scenario *campaign_parse(const struct random_ask *ask, struct bytes *text, char *note)
+struct scenario *campaign_parse(const struct world_options *ask, struct bytes *text, char *note)
 {
     struct scenario *scenario = NULL;
     enum err err;
@@ -107,7 +107,7 @@ struct scenario *campaign_parse(const struct random_ask *ask, struct bytes *text
     return scenario;
 }
 
-int campaign_invalid(const struct random_ask *ask, uint64_t seed, const char *note)
+int campaign_invalid(const struct world_options *ask, uint64_t seed, const char *note)
 {
     bool own = protocol_traits_of(ask->guest)
                    .has_own_generator; /* its generator takes no other input from the user */
@@ -270,7 +270,7 @@ bool campaign_is_known(const struct known_findings *known, const struct scenario
 }
 
 /* Only a world within the claim can show locking, and --faulty may ask for none. */
-static void add_locking(const struct random_ask *ask, const struct run_report *report,
+static void add_locking(const struct world_options *ask, const struct run_report *report,
                         struct obligations *obligations)
 {
     const struct scn_line *agree = random_tests_locking(ask) ? decisions_line(ask->base) : NULL;
@@ -288,7 +288,7 @@ static void add_locking(const struct random_ask *ask, const struct run_report *r
     }
 }
 
-static void take_obligations(const struct random_ask *ask, const struct run *run,
+static void take_obligations(const struct world_options *ask, const struct run *run,
                              const struct run_report *report, struct obligations *obligations)
 {
     const struct random_maker *maker = random_maker_of(ask->guest);
@@ -403,7 +403,7 @@ struct play {
     bool elsewhere;
 };
 
-static bool play_at(const struct random_ask *ask, struct bytes *text,
+static bool play_at(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, struct play how)
 {
     const bool observed = ask->calibration != NULL || how.learned != NULL;
@@ -459,24 +459,24 @@ static bool play_at(const struct random_ask *ask, struct bytes *text,
     return !report.interrupted;
 }
 
-bool campaign_watch(const struct random_ask *ask, struct bytes *text,
+bool campaign_watch(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, struct campaign_conduct *conduct)
 {
     return play_at(ask, text, outcome, (struct play){.conduct = conduct});
 }
 
-bool campaign_learn(const struct random_ask *ask, struct bytes *text,
+bool campaign_learn(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, struct calibration *learned)
 {
     return play_at(ask, text, outcome, (struct play){.learned = learned});
 }
 
 /* Try omitting each kind in turn, and keep it omitted if the world still fails in the same way. */
-bool campaign_needs(const struct random_ask *ask, struct bytes *text,
+bool campaign_needs(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, uint64_t deadline_us)
 {
     kind_set kinds = random_kinds_of(ask);
-    struct random_ask less = *ask;
+    struct world_options less = *ask;
 
     if (strcmp(outcome->name, NOT_THE_SAME) == 0) {
         return true; /* a single run does not show this failure */
@@ -515,13 +515,13 @@ void campaign_needs_explain(FILE *out, kind_set kinds)
     }
 }
 
-bool campaign_reach(const struct random_ask *ask, struct bytes *text,
+bool campaign_reach(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, campaign_probes *probes, uint8_t *states)
 {
     return play_at(ask, text, outcome, (struct play){.probes = probes, .states = states});
 }
 
-bool campaign_play(const struct random_ask *ask, struct bytes *text,
+bool campaign_play(const struct world_options *ask, struct bytes *text,
                    struct campaign_outcome *outcome, campaign_probes *probes,
                    struct campaign_conduct *conduct)
 {
@@ -529,7 +529,7 @@ bool campaign_play(const struct random_ask *ask, struct bytes *text,
            (ask->seed % CAMPAIGN_TWICE != 0 || campaign_repeat(ask, text, outcome));
 }
 
-bool campaign_repeat(const struct random_ask *ask, struct bytes *text,
+bool campaign_repeat(const struct world_options *ask, struct bytes *text,
                      struct campaign_outcome *outcome)
 {
     struct campaign_outcome again;
@@ -555,7 +555,7 @@ bool campaign_repeat(const struct random_ask *ask, struct bytes *text,
 
 /* ---- options ---- */
 
-bool campaign_profile_parse(const char *value, struct random_ask *ask)
+bool campaign_profile_parse(const char *value, struct world_options *ask)
 {
     const char *const *profiles = campaign_maker()->profiles;
 
@@ -569,9 +569,9 @@ bool campaign_profile_parse(const char *value, struct random_ask *ask)
     return false;
 }
 
-kind_set campaign_kinds_possible(const struct random_ask *asked, kind_set omit)
+kind_set campaign_kinds_possible(const struct world_options *asked, kind_set omit)
 {
-    struct random_ask ask = *asked;
+    struct world_options ask = *asked;
     kind_set kinds = 0;
 
     ask.omit = omit;
@@ -581,13 +581,13 @@ kind_set campaign_kinds_possible(const struct random_ask *asked, kind_set omit)
     return kinds;
 }
 
-bool campaign_is_byzantine(const struct random_ask *ask)
+bool campaign_is_byzantine(const struct world_options *ask)
 {
     return strcmp(campaign_maker()->profiles[ask->profile], "byzantine") == 0 ||
            (campaign_kinds_possible(ask, 0) & campaign_maker()->behaviours) != 0;
 }
 
-bool campaign_with_parse(const char *value, struct random_ask *ask)
+bool campaign_with_parse(const char *value, struct world_options *ask)
 {
     if (strlen(value) > CAMPAIGN_WITH_BYTES) {
         fprintf(cli_message(), "--with: expected at most %u bytes\n", CAMPAIGN_WITH_BYTES);
@@ -597,7 +597,7 @@ bool campaign_with_parse(const char *value, struct random_ask *ask)
     return true;
 }
 
-bool campaign_faulty_parse(const char *value, struct random_ask *ask)
+bool campaign_faulty_parse(const char *value, struct world_options *ask)
 {
     uint64_t number;
 
@@ -609,9 +609,9 @@ bool campaign_faulty_parse(const char *value, struct random_ask *ask)
 }
 
 /* The servers of the largest world; 0 if the worlds are invalid, which is reported later. */
-static uint32_t servers_most(const struct random_ask *asked)
+static uint32_t servers_most(const struct world_options *asked)
 {
-    struct random_ask ask = *asked;
+    struct world_options ask = *asked;
     struct mem_heap heap;
     struct bytes text;
     uint32_t most = 0;
@@ -630,7 +630,7 @@ static uint32_t servers_most(const struct random_ask *asked)
     return most;
 }
 
-bool campaign_faulty_fits(const struct random_ask *ask)
+bool campaign_faulty_fits(const struct world_options *ask)
 {
     uint32_t most = ask->faulty == 0 ? 0 : servers_most(ask);
 

@@ -115,9 +115,9 @@ const struct random_maker *campaign_maker(void);
 
 /* Generate the world as a scenario, with its text in `text`. Returns NULL if it is invalid. `note`
  * (CAMPAIGN_NOTE_BYTES) gets the first error, or else the first warning, or "". */
-struct scenario *campaign_parse(const struct random_ask *ask, struct bytes *text, char *note);
+struct scenario *campaign_parse(const struct world_options *ask, struct bytes *text, char *note);
 /* Report an invalid world, and return the exit code. */
-int campaign_invalid(const struct random_ask *ask, uint64_t seed, const char *note);
+int campaign_invalid(const struct world_options *ask, uint64_t seed, const char *note);
 /* False, after printing an error, if the protocol has no random worlds. */
 bool campaign_is_possible(void);
 /* For each probe of the guest, the number of worlds that reached it. */
@@ -129,43 +129,43 @@ typedef uint64_t campaign_probes;
 /* These functions return false if the world could not be run or was interrupted. campaign_play
  * leaves `needs` unknown, and campaign_needs determines it if it can by that wall time.
  * `probes` and `conduct` may be NULL. */
-bool campaign_play(const struct random_ask *ask, struct bytes *text,
+bool campaign_play(const struct world_options *ask, struct bytes *text,
                    struct campaign_outcome *outcome, campaign_probes *probes,
                    struct campaign_conduct *conduct);
-bool campaign_needs(const struct random_ask *ask, struct bytes *text,
+bool campaign_needs(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, uint64_t deadline_us);
 /* Like campaign_play, but never runs the world twice. */
-bool campaign_watch(const struct random_ask *ask, struct bytes *text,
+bool campaign_watch(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, struct campaign_conduct *conduct);
 /* Like campaign_watch, but report what the world reached; see run_options.states. */
-bool campaign_reach(const struct random_ask *ask, struct bytes *text,
+bool campaign_reach(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, campaign_probes *probes, uint8_t *states);
 /* Like campaign_watch, for a calibration run. */
-bool campaign_learn(const struct random_ask *ask, struct bytes *text,
+bool campaign_learn(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, struct calibration *learned);
 /* Run the world of `outcome` again, and make it a finding if the result differs. */
-bool campaign_repeat(const struct random_ask *ask, struct bytes *text,
+bool campaign_repeat(const struct world_options *ask, struct bytes *text,
                      struct campaign_outcome *outcome);
 /* trials.c: like campaign_play, with further runs that determine `effects`. */
-bool campaign_play_trials(const struct random_ask *ask, struct bytes *text,
+bool campaign_play_trials(const struct world_options *ask, struct bytes *text,
                           struct campaign_outcome *outcome, campaign_probes *probes);
 
 /* The same world with fewer Byzantine behaviours; see CAMPAIGN_ROW_SEVERAL. */
-struct random_ask campaign_only(const struct random_ask *ask, uint32_t only);
+struct world_options campaign_only(const struct world_options *ask, uint32_t only);
 /* The value of --only; "" for CAMPAIGN_ROW_SEVERAL. Parsing prints an error on failure. */
 const char *campaign_only_name(uint32_t only);
 bool campaign_only_parse(const char *word, uint32_t *only);
 
 /* Parse the values of --profile, --with and --faulty. They print an error on failure. */
-bool campaign_profile_parse(const char *value, struct random_ask *ask);
-bool campaign_with_parse(const char *value, struct random_ask *ask);
-bool campaign_faulty_parse(const char *value, struct random_ask *ask);
+bool campaign_profile_parse(const char *value, struct world_options *ask);
+bool campaign_with_parse(const char *value, struct world_options *ask);
+bool campaign_faulty_parse(const char *value, struct world_options *ask);
 /* False, after printing an error, if no world has as many servers as --faulty asks for. */
-bool campaign_faulty_fits(const struct random_ask *ask);
+bool campaign_faulty_fits(const struct world_options *ask);
 /* The kinds of faults that occur in the worlds of the profile if `omit` is left out. */
-kind_set campaign_kinds_possible(const struct random_ask *ask, kind_set omit);
+kind_set campaign_kinds_possible(const struct world_options *ask, kind_set omit);
 /* True if the profile is meant to have Byzantine nodes. */
-bool campaign_is_byzantine(const struct random_ask *ask);
+bool campaign_is_byzantine(const struct world_options *ask);
 /* Parse "crash,cut" into a set of kinds. Prints an error on failure. */
 bool campaign_kinds_parse(const char *option, const char *list, kind_set *kinds);
 /* Print a set of kinds, with `between` them; "?" for CAMPAIGN_NEEDS_UNKNOWN. */

@@ -55,7 +55,7 @@ static bool play(void *context, uint64_t task, void *buffer)
     const struct campaign_settings *settings = campaign->settings;
     struct slot *slot = buffer;
     struct campaign_outcome *outcome = &slot->outcome;
-    struct random_ask ask = settings->ask;
+    struct world_options ask = settings->ask;
 
     ask.seed = settings->first + task;
     memset(slot->probes, 0, ask.guest->probe_count * sizeof(*slot->probes));
@@ -122,7 +122,7 @@ static void progress(struct campaign *campaign, bool last)
 static kind_set needs_of(const struct campaign *campaign, const struct campaign_outcome *outcome)
 {
     const struct campaign_settings *settings = campaign->settings;
-    struct random_ask ask = settings->ask;
+    struct world_options ask = settings->ask;
     struct campaign_outcome copy = *outcome;
     struct mem_heap heap;
     struct bytes text;
@@ -444,7 +444,7 @@ int cli_fuzz_timeline(const struct campaign_settings *settings)
                           .seed = settings->first,
                           .keep.stacks = settings->stacks,
                           .trace = SIM_TRACE_ROLES};
-    struct random_ask ask = settings->ask;
+    struct world_options ask = settings->ask;
     char note[CAMPAIGN_NOTE_BYTES];
     struct mem_heap heap;
     struct bytes text;

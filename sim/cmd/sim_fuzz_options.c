@@ -581,7 +581,7 @@ static struct traits help_traits(void)
 
 static void help_profile(FILE *out, uint32_t profile)
 {
-    const struct random_ask ask = {
+    const struct world_options ask = {
         .guest = campaign_guest(), .traits = help_traits(), .profile = profile};
     const char *const *names = campaign_maker()->kinds;
     kind_set kinds = campaign_kinds_possible(&ask, 0);

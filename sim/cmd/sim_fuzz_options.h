@@ -7,7 +7,7 @@
 
 /* sim_fuzz_twins.c: parse the value of --enumerate; then set the profile and the seeds, and print
  * the number of schedules. Both print an error on failure. */
-bool cli_fuzz_enumerate_parse(const char *value, struct random_ask *ask);
+bool cli_fuzz_enumerate_parse(const char *value, struct world_options *ask);
 bool cli_fuzz_enumerate_begin(struct campaign_settings *settings, bool profile_given);
 
 /* sim_guided.c: search or merge, print the report, and return the exit code. */

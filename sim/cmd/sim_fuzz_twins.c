@@ -9,7 +9,7 @@
 
 #define UNLIMITED_MAX 10000000u /* schedules that run without --seeds or --budget */
 
-bool cli_fuzz_enumerate_parse(const char *value, struct random_ask *ask)
+bool cli_fuzz_enumerate_parse(const char *value, struct world_options *ask)
 {
     const char *dots = strstr(value, "..");
     struct span low = dots == NULL ? span_text(value) : span_make(value, (size_t)(dots - value));
@@ -53,7 +53,7 @@ static bool take_profile(struct campaign_settings *settings, bool given)
 /* False, after printing an error, if the template gives no valid cluster. */
 static bool find_space(const struct campaign_settings *settings, struct twins_space *space)
 {
-    struct random_ask ask = settings->ask;
+    struct world_options ask = settings->ask;
     char note[CAMPAIGN_NOTE_BYTES] = "";
     struct mem_heap heap;
     struct bytes text;

@@ -33,7 +33,7 @@ static const struct cli_option mutants_options[] = {
 };
 
 struct settings {
-    struct random_ask ask;
+    struct world_options ask;
     uint64_t first, last;
     bool json;
 };
@@ -74,10 +74,10 @@ static const char *join_words(const struct settings *settings, const char *bug,
 }
 
 /* Does the world have a finding even without the deliberate bug? `outcome` then becomes that. */
-static bool fails_without(const struct random_ask *ask, const char *with, struct bytes *text,
+static bool fails_without(const struct world_options *ask, const char *with, struct bytes *text,
                           struct campaign_outcome *outcome)
 {
-    struct random_ask plain = *ask;
+    struct world_options plain = *ask;
     struct campaign_outcome without;
 
     plain.with = with;
@@ -91,7 +91,7 @@ static bool fails_without(const struct random_ask *ask, const char *with, struct
 /* Run worlds with the options `with` until one fails because of them. */
 static int hunt(const struct settings *settings, const char *with, const char *without)
 {
-    struct random_ask ask = settings->ask;
+    struct world_options ask = settings->ask;
     struct campaign_outcome outcome = {.result = RUN_GOOD};
     struct mem_heap heap;
     struct bytes text;
@@ -189,7 +189,7 @@ static bool option_set(struct settings *settings, enum mutants_option option, co
     return false;
 }
 
-static void warn_options(const struct random_ask *ask, uint64_t given)
+static void warn_options(const struct world_options *ask, uint64_t given)
 {
     if ((campaign_kinds_possible(ask, 0) & ask->omit) != ask->omit) {
         cli_option_warn("omit",

@@ -11,7 +11,7 @@ static const struct guest *const guests[] = {&zookeeper_guest};
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    const struct random_ask ask = {.guest = &zookeeper_guest, .profile = ZK_FUZZ_ALL};
+    const struct world_options ask = {.guest = &zookeeper_guest, .profile = ZK_FUZZ_ALL};
     struct genome_file first;
     struct genome_file second;
     struct scenario *scenario = NULL;

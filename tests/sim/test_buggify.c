@@ -248,9 +248,10 @@ START_TEST(test_random_worlds_leave_a_guest_its_own_twin_and_round_lines)
         guest.setups = setups;
         guest.setup_count = count;
         for (uint64_t seed = 1; seed <= 100; seed++) {
-            random_write(
-                &(struct random_ask){.guest = &guest, .seed = seed, .profile = PROFILE_BYZANTINE},
-                &out);
+            random_write(&(struct world_options){.guest = &guest,
+                                                 .seed = seed,
+                                                 .profile = PROFILE_BYZANTINE},
+                         &out);
             twins += out_has("\ntwin ") ? 1 : 0;
             rounds += out_has("\nround ") ? 1 : 0;
         }
@@ -275,7 +276,7 @@ START_TEST(test_random_worlds_enable_every_subset)
     uint32_t subsets[4] = {0};
 
     for (uint64_t seed = 1; seed <= 100; seed++) {
-        struct random_ask ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
+        struct world_options ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
 
         random_write(&ask, &out);
         subsets[(out_has("tiny-batch") ? 1 : 0) + (out_has("skip-heartbeat") ? 2 : 0)]++;

@@ -355,7 +355,8 @@ static void check_subset(struct bytes *part, struct bytes *whole)
 
 START_TEST(test_random_worlds_stay_within_the_claim)
 {
-    struct random_ask ask = {.guest = &guest, .profile = index_of(random_any.profiles, "mutation")};
+    struct world_options ask = {.guest = &guest,
+                                .profile = index_of(random_any.profiles, "mutation")};
     uint32_t words = 0;
     uint32_t colluding = 0;
     struct mem_heap heap;

@@ -46,7 +46,7 @@ static bool has(const char *word)
     return strstr((const char *)text.at, word) != NULL;
 }
 
-static struct scenario *world(const struct random_ask *ask)
+static struct scenario *world(const struct world_options *ask)
 {
     const struct guest *const guests[] = {&guest};
     struct scenario *scenario = NULL;
@@ -65,7 +65,7 @@ START_TEST(worlds_are_scenarios)
     uint32_t with_client = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct random_ask ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
+        struct world_options ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
         uint32_t profiles = 0;
 
         while (random_any.profiles[profiles] != NULL) {
@@ -89,7 +89,7 @@ START_TEST(same_seed_same_world)
 
     bytes_init(&first, &heap.mem);
     for (uint64_t seed = 1; seed <= 50; seed++) {
-        struct random_ask ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
+        struct world_options ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
 
         random_write(&ask, &first);
         random_write(&ask, &text);
@@ -108,7 +108,7 @@ START_TEST(kinds_left_out)
     uint32_t seen = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct random_ask ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
+        struct world_options ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
         kind_set kinds = random_any.kinds_of(&ask);
 
         ck_assert_str_eq(random_any.kinds[KIND_MEMORY], "starve");
@@ -131,7 +131,7 @@ START_TEST(lasting_faults_end_with_the_others)
     uint32_t lasting = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct random_ask ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
+        struct world_options ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
         struct scenario *scenario = world(&ask);
         uint64_t latest_us = 0;
 
@@ -160,7 +160,7 @@ END_TEST
 START_TEST(words_of_the_user_win)
 {
     for (uint64_t seed = 1; seed <= 50; seed++) {
-        struct random_ask ask = {
+        struct world_options ask = {
             .guest = &guest, .seed = seed, .profile = random_any.usual, .with = "servers=7"};
 
         scenario_drop(world(&ask));
@@ -198,7 +198,7 @@ static uint32_t count_worlds(const char *profile, const char *words)
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         random_write(
-            &(struct random_ask){
+            &(struct world_options){
                 .guest = &guest, .seed = seed, .profile = profile_of(profile), .with = "servers=5"},
             &text);
         count += has(words) ? 1 : 0;
@@ -227,7 +227,7 @@ START_TEST(stragglers_meet_other_faults_and_arrive_before_the_end)
     uint32_t waves = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct random_ask ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
+        struct world_options ask = {.guest = &guest, .seed = seed, .profile = random_any.usual};
         struct scenario *scenario = world(&ask);
         uint64_t heal_us = 0;
         uint64_t start_us = 0;
@@ -322,7 +322,7 @@ START_TEST(only_a_minority_loses_data)
     uint32_t most = 0;
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct random_ask ask = {.guest = &guest, .seed = seed, .profile = profile_of("damage")};
+        struct world_options ask = {.guest = &guest, .seed = seed, .profile = profile_of("damage")};
         struct scenario *scenario = world(&ask);
         struct guest_set victims = {0};
 
@@ -349,7 +349,7 @@ START_TEST(clusters_of_any_size_get_valid_worlds)
     static const char *const sizes[] = {"servers=1", "servers=2", "servers=9", "servers=70"};
 
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct random_ask ask = {.guest = &guest, .seed = seed, .with = sizes[seed % 4]};
+        struct world_options ask = {.guest = &guest, .seed = seed, .with = sizes[seed % 4]};
         struct scenario *scenario;
 
         ask.profile = profile_of(seed % 5 == 0 ? "damage" : "all");

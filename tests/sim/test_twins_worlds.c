@@ -152,13 +152,13 @@ static uint32_t index_of(const char *const *names, const char *name)
     return index;
 }
 
-static struct random_ask ask_for(const char *with)
+static struct world_options ask_for(const char *with)
 {
-    return (struct random_ask){
+    return (struct world_options){
         .guest = &guest, .profile = index_of(random_any.profiles, "twins"), .with = with};
 }
 
-static struct scenario *write_world(const struct random_ask *ask)
+static struct scenario *write_world(const struct world_options *ask)
 {
     struct scenario *scenario;
 
@@ -170,7 +170,7 @@ static struct scenario *write_world(const struct random_ask *ask)
 }
 
 /* The number of worlds that lose agreement. `ask` gets the seed of the first one. */
-static uint32_t count_violations(struct random_ask *ask, uint64_t seeds)
+static uint32_t count_violations(struct world_options *ask, uint64_t seeds)
 {
     uint32_t count = 0;
     uint64_t first = 0;
@@ -193,7 +193,7 @@ static uint32_t count_violations(struct random_ask *ask, uint64_t seeds)
 
 START_TEST(test_enumerated_worlds_find_only_the_small_quorum)
 {
-    struct random_ask ask = ask_for("quorum=3");
+    struct world_options ask = ask_for("quorum=3");
     struct twins_space space;
 
     ask.rounds = 1;
@@ -212,7 +212,7 @@ END_TEST
 
 START_TEST(test_random_worlds_find_only_the_small_quorum)
 {
-    struct random_ask ask = ask_for("quorum=3");
+    struct world_options ask = ask_for("quorum=3");
 
     ck_assert_uint_eq(count_violations(&ask, 100), 0);
     ask.faulty = 2;
@@ -229,7 +229,7 @@ START_TEST(test_every_random_world_is_valid)
     static const char *const sizes[] = {"nodes=1", "nodes=2", "nodes=3", "nodes=7"};
 
     for (uint64_t seed = 1; seed <= 600; seed++) {
-        struct random_ask ask = ask_for(sizes[seed % 4]);
+        struct world_options ask = ask_for(sizes[seed % 4]);
 
         guest.byzantine = seed % 3 == 0 ? NULL : vote_guest.byzantine;
         ask.seed = seed;
@@ -242,7 +242,7 @@ END_TEST
 
 START_TEST(test_a_finding_shrinks_to_a_few_lines)
 {
-    struct random_ask ask = ask_for("quorum=2");
+    struct world_options ask = ask_for("quorum=2");
     struct shrink_options options = {.guests = guests, .guest_count = 1};
     struct shrink_report report;
     struct scenario *scenario;

@@ -39,7 +39,7 @@ static struct scenario *parse(struct worlds *worlds, uint64_t seed)
     return scenario;
 }
 
-static void write_world(const struct random_ask *ask, struct bytes *out)
+static void write_world(const struct world_options *ask, struct bytes *out)
 {
     bytes_clear(out);
     zk_fuzz.write(ask, out);
@@ -52,9 +52,9 @@ START_TEST(every_world_is_a_good_file)
     begin(&worlds);
     for (uint32_t profile = 0; profile < ZK_FUZZ_PROFILES; profile++) {
         for (uint64_t seed = 1; seed <= 200; seed++) {
-            struct random_ask ask = {.seed = seed,
-                                     .profile = (enum zk_fuzz_profile)profile,
-                                     .servers = seed % 3 == 0 ? 3 : 0};
+            struct world_options ask = {.seed = seed,
+                                        .profile = (enum zk_fuzz_profile)profile,
+                                        .servers = seed % 3 == 0 ? 3 : 0};
 
             write_world(&ask, &worlds.text);
             write_world(&ask, &worlds.again);
@@ -84,7 +84,7 @@ START_TEST(worlds_with_a_snapshot_size_limit_purge)
 
     begin(&worlds);
     for (uint64_t seed = 53060001; seed <= 53061000; seed++) {
-        write_world(&(struct random_ask){.seed = seed, .profile = ZK_FUZZ_ALL}, &worlds.text);
+        write_world(&(struct world_options){.seed = seed, .profile = ZK_FUZZ_ALL}, &worlds.text);
         if (has(&worlds, "snapSizeLimitInKb")) {
             ck_assert_msg(has(&worlds, "autopurge.purgeInterval"), "seed %u", (unsigned)seed);
             count++;
@@ -103,7 +103,7 @@ START_TEST(worlds_with_long_watches_keep_the_request_limit)
 
     begin(&worlds);
     for (uint64_t seed = 1; seed <= 20000; seed++) {
-        write_world(&(struct random_ask){.seed = seed, .profile = ZK_FUZZ_ALL}, &worlds.text);
+        write_world(&(struct world_options){.seed = seed, .profile = ZK_FUZZ_ALL}, &worlds.text);
         if (has(&worlds, "-long-name-long-name")) {
             ck_assert_msg(!has(&worlds, "jute.maxbuffer"), "seed %u", (unsigned)seed);
             count++;
@@ -156,7 +156,7 @@ START_TEST(profiles_have_their_faults_and_no_others)
         bool some = false;
 
         for (uint64_t seed = 1; seed <= (some ? 300 : 5000); seed++) {
-            struct random_ask ask = {.seed = seed, .profile = rows[row].profile};
+            struct world_options ask = {.seed = seed, .profile = rows[row].profile};
 
             write_world(&ask, &worlds.text);
             some = some || has(&worlds, rows[row].some);
@@ -205,7 +205,7 @@ START_TEST(kinds_can_be_left_out)
     begin(&worlds);
     for (size_t row = 0; row < sizeof(rows) / sizeof(rows[0]); row++) {
         for (uint64_t seed = 1; seed <= 100; seed++) {
-            struct random_ask ask = {.seed = seed, .profile = ZK_FUZZ_ALL};
+            struct world_options ask = {.seed = seed, .profile = ZK_FUZZ_ALL};
 
             ask.omit = bit_of(rows[row].kind);
             ck_assert((zk_fuzz.kinds_of(&ask) & ask.omit) == 0);
@@ -233,7 +233,7 @@ START_TEST(kinds_that_conflict_never_meet)
 
     for (uint64_t seed = 1; seed <= 20000; seed++) {
         const kind_set kinds =
-            zk_fuzz.kinds_of(&(struct random_ask){.seed = seed, .profile = ZK_FUZZ_ALL});
+            zk_fuzz.kinds_of(&(struct world_options){.seed = seed, .profile = ZK_FUZZ_ALL});
 
         for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
             const kind_set both = bit_of(pairs[i][0]) | bit_of(pairs[i][1]);
@@ -259,7 +259,7 @@ START_TEST(chains_wait_for_events_with_a_limit)
 
     begin(&worlds);
     for (uint64_t seed = 1; seed <= 200; seed++) {
-        struct random_ask ask = {.seed = seed, .profile = ZK_FUZZ_ALL};
+        struct world_options ask = {.seed = seed, .profile = ZK_FUZZ_ALL};
         struct scenario *scenario;
 
         if ((zk_fuzz.kinds_of(&ask) & bit_of("chain")) == 0) {
@@ -331,7 +331,7 @@ START_TEST(worlds_hold)
 
     begin(&worlds);
     for (uint64_t seed = 1; seed <= 10; seed++) {
-        struct random_ask ask = {
+        struct world_options ask = {
             .seed = seed, .profile = ZK_FUZZ_ALL, .servers = 3, .guest = &zookeeper_guest};
         struct run_options options = {.seed = seed};
         struct run_report report;

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 
 static const struct guest *const guests[] = {&zookeeper_guest};
-static const struct random_ask ask = {.guest = &zookeeper_guest, .profile = ZK_FUZZ_ALL};
+static const struct world_options ask = {.guest = &zookeeper_guest, .profile = ZK_FUZZ_ALL};
 static struct mem_heap heap;
 static struct bytes text, again;
 
@@ -41,7 +41,7 @@ START_TEST(a_world_without_edits_is_that_of_its_seed)
 {
     for (uint64_t seed = 1; seed <= 50; seed++) {
         const struct genome genome = {.seed = seed, .base = seed};
-        struct random_ask plain = ask;
+        struct world_options plain = ask;
 
         plain.seed = seed;
         random_write(&plain, &again);
@@ -97,7 +97,7 @@ START_TEST(each_rarity_enables_its_kind_and_has_variants)
         for (uint64_t seed = 1; seed <= 40; seed++) {
             struct genome genome = {.seed = seed, .base = seed, .edit_count = 2};
             struct draws_script script;
-            struct random_ask own;
+            struct world_options own;
 
             genome.edits[0] = not_calm();
             genome.edits[1] = (struct draws_edit){.stream = random_part_stream(rarity->choice),

@@ -91,7 +91,7 @@ static void count_world(struct pairs *pairs, kind_set kinds, uint64_t sections)
     }
 }
 
-static void count_pairs(struct random_ask ask, enum random_part_streams streams,
+static void count_pairs(struct world_options ask, enum random_part_streams streams,
                         struct pairs *pairs)
 {
     struct mem_heap heap;
@@ -118,11 +118,11 @@ static const char *name_of(const struct random_maker *maker, uint32_t feature)
 
 static const char *const profiles[] = {"all", "byzantine"};
 
-static struct random_ask ask_of(int index)
+static struct world_options ask_of(int index)
 {
     static const char *const lines[] = {"cluster pulse servers=[4..5]", "client c1", NULL};
     static struct guest guest;
-    struct random_ask ask = {.guest = index % 2 == 0 ? &zookeeper_guest : &guest};
+    struct world_options ask = {.guest = index % 2 == 0 ? &zookeeper_guest : &guest};
 
     guest = pulse_guest;
     guest.worlds = lines;

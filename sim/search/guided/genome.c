@@ -6,10 +6,10 @@
 #define VERSION   "1"
 #define WORDS_MAX 4u
 
-struct random_ask genome_ask(const struct genome *genome, const struct random_ask *ask,
-                             struct draws_script *script, struct draws_log *log)
+struct world_options genome_ask(const struct genome *genome, const struct world_options *ask,
+                                struct draws_script *script, struct draws_log *log)
 {
-    struct random_ask own = *ask;
+    struct world_options own = *ask;
 
     *script = (struct draws_script){
         .base = genome->base, .edits = genome->edits, .edit_count = genome->edit_count, .log = log};
@@ -18,11 +18,11 @@ struct random_ask genome_ask(const struct genome *genome, const struct random_as
     return own;
 }
 
-uint64_t genome_write(const struct genome *genome, const struct random_ask *ask, struct bytes *text,
-                      struct draws_log *log)
+uint64_t genome_write(const struct genome *genome, const struct world_options *ask,
+                      struct bytes *text, struct draws_log *log)
 {
     struct draws_script script;
-    struct random_ask own = genome_ask(genome, ask, &script, log);
+    struct world_options own = genome_ask(genome, ask, &script, log);
 
     if (log != NULL) {
         log->count = 0;

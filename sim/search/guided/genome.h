@@ -20,12 +20,12 @@ struct genome {
 };
 
 /* `ask` for this world. The result points into `script` and `genome`. `log` may be NULL. */
-struct random_ask genome_ask(const struct genome *genome, const struct random_ask *ask,
-                             struct draws_script *script, struct draws_log *log);
+struct world_options genome_ask(const struct genome *genome, const struct world_options *ask,
+                                struct draws_script *script, struct draws_log *log);
 /* Write the world into `text`, and its choices into `log` (may be NULL). Returns a hash that
  * identifies the run. */
-uint64_t genome_write(const struct genome *genome, const struct random_ask *ask, struct bytes *text,
-                      struct draws_log *log);
+uint64_t genome_write(const struct genome *genome, const struct world_options *ask,
+                      struct bytes *text, struct draws_log *log);
 
 struct genome_file {
     char guest[GENOME_NAME_BYTES]; /* as genome_guest_name gives it */

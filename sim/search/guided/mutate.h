@@ -25,7 +25,7 @@ const char *mutation_name(enum mutation mutation);
 
 /* The world that is being edited, with its choices and its hash (genome_write). */
 struct mutator {
-    const struct random_ask *ask;
+    const struct world_options *ask;
     struct rand *rand;
     struct bytes *text; /* a buffer */
     struct genome genome;

@@ -53,7 +53,7 @@ struct search {
     uint64_t seen[SEEN_COUNT];
 };
 
-struct search *search_make(const struct random_ask *ask, struct search_places places)
+struct search *search_make(const struct world_options *ask, struct search_places places)
 {
     size_t marks = ((size_t)places.edges + places.states + places.probes) * SEARCH_LEVELS + 1;
     struct search *search = calloc(1, sizeof(*search));

@@ -35,7 +35,7 @@ struct search_result {
 
 struct search;
 /* `ask` must outlive the search. Returns NULL when out of memory. */
-struct search *search_make(const struct random_ask *ask, struct search_places places);
+struct search *search_make(const struct world_options *ask, struct search_places places);
 void search_drop(struct search *search); /* NULL is allowed */
 
 /* Begin to derive worlds. `seed` decides all new worlds, and is the seed of the first

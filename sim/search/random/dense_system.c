@@ -12,7 +12,7 @@ static uint32_t index_of(const char *const *names, const char *name)
     return index;
 }
 
-bool dense_request_make(const struct random_ask *ask, struct dense_request *request)
+bool dense_request_make(const struct world_options *ask, struct dense_request *request)
 {
     const struct random_maker *maker = ask->traits.has_programs ? ask->guest->maker : NULL;
 

@@ -14,7 +14,7 @@ struct dense_system {
     kind_set kinds;           /* of its own generator, which its programs can take */
     const char *const *lines; /* a template, like guest->worlds */
     /* Add the options and the lines that depend on the programs. */
-    void (*write_setup)(const struct random_ask *ask, struct world_text *text);
+    void (*write_setup)(const struct world_options *ask, struct world_text *text);
     /* Templates of the actions that clients repeat, ended by NULL. The first # is the period, and
      * the second is the end. May be NULL. */
     const char *const *workload;
@@ -26,13 +26,13 @@ struct dense_system {
 
 /* A request for the generator of all guests. Its members point to each other. */
 struct dense_request {
-    struct random_ask ask;
+    struct world_options ask;
     struct guest guest; /* with the template of the system */
     struct dense_system system;
-    const struct random_ask *original;
+    const struct world_options *original;
 };
 
 /* False if the guest describes no system for these programs and this profile. */
-bool dense_request_make(const struct random_ask *ask, struct dense_request *request);
+bool dense_request_make(const struct world_options *ask, struct dense_request *request);
 
 #endif

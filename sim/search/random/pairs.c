@@ -66,7 +66,7 @@ static uint32_t faults_of(kind_set kinds)
     return bits;
 }
 
-void pairs_list(const struct random_ask *ask, struct calibration *calibration)
+void pairs_list(const struct world_options *ask, struct calibration *calibration)
 {
     const uint32_t allowed = faults_of(random_aimed_kinds(ask));
 

@@ -5,7 +5,7 @@
 #include "sim/search/random/calibration.h"
 #include "sim/search/random/kind_set.h"
 
-struct random_ask;
+struct world_options;
 struct scn_action;
 
 enum pair_fault {
@@ -34,7 +34,7 @@ uint32_t pair_fault_kind(enum pair_fault fault);
 enum pair_fault pair_fault_of(const struct scn_action *action);
 
 /* Set the `faults` of each kind to those that suit it, and that the search allows. */
-void pairs_list(const struct random_ask *ask, struct calibration *calibration);
+void pairs_list(const struct world_options *ask, struct calibration *calibration);
 /* These two consider only the pairs whose fault is of these kinds. */
 uint64_t pairs_count(const struct calibration *calibration, kind_set kinds);
 /* Any pairs_count successive numbers give each pair once. That count must not be 0. */

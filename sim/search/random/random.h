@@ -24,7 +24,7 @@ struct guest;
 struct random_part;
 struct scenario;
 
-struct random_ask {
+struct world_options {
     const struct guest *guest;
     struct traits traits;
     uint64_t seed;    /* above 0 */
@@ -78,10 +78,10 @@ struct random_maker {
     uint32_t systems;         /* the FOR_ bits of fault_kinds.h */
     const struct random_part *parts;
     uint32_t part_count;
-    kind_set (*kinds_of)(const struct random_ask *ask); /* the fault kinds in this world */
+    kind_set (*kinds_of)(const struct world_options *ask); /* the fault kinds in this world */
     /* Write the world into `out` (cleared first) as a scenario file, to be run with the same
      * seed. */
-    void (*write)(const struct random_ask *ask, struct bytes *out);
+    void (*write)(const struct world_options *ask, struct bytes *out);
     /* Words that make a fault legitimate, such as `expendable`; ended by NULL. The shrinker does
      * not separate them from the fault. May be NULL. */
     const char *const *guards;
@@ -94,7 +94,7 @@ struct random_maker {
      * recovered after all faults were healed. May be NULL, and may append nothing. */
     void (*write_recovery)(const struct scenario *scenario, struct bytes *out);
     /* Returns false if these programs get no dense worlds. May be NULL. See dense_system.h. */
-    bool (*describe_dense)(const struct random_ask *ask, struct dense_system *system);
+    bool (*describe_dense)(const struct world_options *ask, struct dense_system *system);
 };
 
 extern const struct random_maker random_any;
@@ -110,24 +110,24 @@ bool random_is_excepted(const struct guest *guest, const struct traits *traits, 
 /* Those of maker->kinds that its systems can have. */
 kind_set random_known_kinds(const struct random_maker *maker);
 /* Like maker->kinds_of, but also for the dense worlds that a maker does not write itself. */
-kind_set random_kinds_of(const struct random_ask *ask);
+kind_set random_kinds_of(const struct world_options *ask);
 /* Is this world a series of episodes, which needs ask->calibration? */
-bool random_is_dense(const struct random_ask *ask);
+bool random_is_dense(const struct world_options *ask);
 /* Its dense worlds are Byzantine, and follow the decisions of the servers. */
-bool random_tests_locking(const struct random_ask *ask);
+bool random_tests_locking(const struct world_options *ask);
 /* The number of servers that get no crashes or disk faults, because they have test commands. */
-uint32_t random_sheltered_servers(const struct random_ask *ask);
+uint32_t random_sheltered_servers(const struct world_options *ask);
 /* Does the profile have crashes or disk faults that are not omitted? */
-bool random_asks_for_host_faults(const struct random_ask *ask);
+bool random_asks_for_host_faults(const struct world_options *ask);
 /* Can these worlds have twins that the generator of all guests adds? */
-bool random_wants_twins(const struct random_ask *ask);
+bool random_wants_twins(const struct world_options *ask);
 /* The kinds `omit` and their stronger forms: `late-dup` is one of `dup`. */
 kind_set random_omit_stronger(const struct guest *guest, kind_set omit);
 /* Append the lines of ask->base for the time after the faults, which are its `within` lines, or all
  * the others. Its `run` line is left out, since that gives the duration of the faults. */
 void random_put_base(const struct scenario *base, bool late, struct bytes *out);
 /* Append the `warmup` line of a world with programs; `until` is its condition, or NULL. */
-void random_put_warmup(const struct random_ask *ask, const char *until, struct bytes *out);
+void random_put_warmup(const struct world_options *ask, const char *until, struct bytes *out);
 /* Does this world have stalled threads, if its profile allows them? `part` is the generator's row
  * for stalls, with a variant for this choice and one for each role. */
 #define RANDOM_STALL_VARIANTS 3u
@@ -138,6 +138,6 @@ void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uin
                        struct bytes *out);
 /* Write the world, with ask->with applied to its cluster line. The faults of every world have
  * optional triggers (`fuzz triggers=optional`). */
-void random_write(const struct random_ask *ask, struct bytes *out);
+void random_write(const struct world_options *ask, struct bytes *out);
 
 #endif

@@ -121,12 +121,12 @@ void random_await_retransmission(struct world *world, uint64_t healed_ms, uint64
 
 /* ---- its `fuzz` line ---- */
 
-static const struct scn_line *own_line(const struct random_ask *ask)
+static const struct scn_line *own_line(const struct world_options *ask)
 {
     return ask->base == NULL ? NULL : ask->base->fuzz;
 }
 
-bool random_has_own_faults(const struct random_ask *ask)
+bool random_has_own_faults(const struct world_options *ask)
 {
     return own_line(ask) != NULL && scenario_fuzz_is_timed(own_line(ask));
 }

@@ -35,7 +35,7 @@ static const struct fixed_outage *outage_of(uint64_t run, kind_set kinds)
     return NULL;
 }
 
-kind_set random_calibration_kinds(const struct random_ask *ask, kind_set allowed)
+kind_set random_calibration_kinds(const struct world_options *ask, kind_set allowed)
 {
     const struct fixed_outage *outage = outage_of(ask->seed - CALIBRATION_SEED, allowed);
 

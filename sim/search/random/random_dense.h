@@ -36,7 +36,7 @@ void random_choose_value_bytes(struct world *world);
 void random_add_value_bytes(struct world *world);
 
 /* ---- random_calibration.c ---- */
-kind_set random_calibration_kinds(const struct random_ask *ask, kind_set allowed);
+kind_set random_calibration_kinds(const struct world_options *ask, kind_set allowed);
 /* Its sequence then ends at calm_ms at the latest. */
 void random_write_calibration(struct world *world);
 

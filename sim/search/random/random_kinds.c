@@ -95,7 +95,7 @@ kind_set random_unusual_kinds(void)
 
 /* A system that excludes them would fail early in most of its costly worlds. Two profiles exist for
  * their sake. */
-static kind_set withheld_kinds(const struct random_ask *ask)
+static kind_set withheld_kinds(const struct world_options *ask)
 {
     return ask->traits.has_programs && ask->seed % UNUSUAL_EVERY != 0 &&
                    ask->profile != PROFILE_CLOCK && ask->profile != PROFILE_DAMAGE
@@ -263,14 +263,14 @@ bool random_is_excepted(const struct guest *guest, const struct traits *traits, 
     return false;
 }
 
-bool random_tests_locking(const struct random_ask *ask)
+bool random_tests_locking(const struct world_options *ask)
 {
     return ask->traits.has_programs && random_maker_of(ask->guest) == &random_any &&
            (ask->profile == PROFILE_BYZANTINE || ask->profile == PROFILE_TWINS) &&
            guest_has_claim(ask->guest) && random_base_has_condition(ask->base, "agree");
 }
 
-static uint32_t offers_of(const struct random_ask *ask)
+static uint32_t offers_of(const struct world_options *ask)
 {
     const struct guest *guest = ask->guest;
     const struct programs *programs = programs_of(&ask->traits);
@@ -288,7 +288,7 @@ static uint32_t offers_of(const struct random_ask *ask)
            (random_has_own_faults(ask) ? 0u : HAS_NO_OWN_FAULTS);
 }
 
-static kind_set kinds_of_profile(const struct random_ask *ask)
+static kind_set kinds_of_profile(const struct world_options *ask)
 {
     kind_set kinds = fault_kinds_in(profiles[ask->profile].common) | profiles[ask->profile].further;
 
@@ -306,19 +306,19 @@ static kind_set kinds_of_profile(const struct random_ask *ask)
     return kinds | (ask->profile == PROFILE_QUIET ? 0 : BIT(BUGGIFY));
 }
 
-bool random_asks_for_host_faults(const struct random_ask *ask)
+bool random_asks_for_host_faults(const struct world_options *ask)
 {
     return (kinds_of_profile(ask) & ~ask->omit & (KINDS_CRASH | KINDS_DISK)) != 0;
 }
 
-static kind_set kinds_of_system(const struct random_ask *ask)
+static kind_set kinds_of_system(const struct world_options *ask)
 {
     return fault_kinds_for(ask->traits.has_programs ? FOR_PROGRAMS : FOR_GUESTS) | KINDS_LIES |
            BIT(ROUND_CUT);
 }
 
 /* The kinds that can occur in a world of this guest and profile. */
-static kind_set possible(const struct random_ask *ask)
+static kind_set possible(const struct world_options *ask)
 {
     const uint32_t offers = offers_of(ask);
     kind_set kinds = kinds_of_profile(ask) & kinds_of_system(ask) &
@@ -336,21 +336,21 @@ static kind_set possible(const struct random_ask *ask)
     return kinds;
 }
 
-bool random_wants_twins(const struct random_ask *ask)
+bool random_wants_twins(const struct world_options *ask)
 {
     return random_maker_of(ask->guest) == &random_any &&
            (possible(ask) & ~ask->omit & BIT(TWIN)) != 0;
 }
 
 /* Applications and Byzantine nodes have episodes of their own. */
-static bool has_calm_worlds(const struct random_ask *ask)
+static bool has_calm_worlds(const struct world_options *ask)
 {
     return !random_tests_locking(ask) && (ask->omit & BIT(EVENT)) == 0 &&
            !(ask->request != NULL && ask->traits.has_applications);
 }
 
 /* The seeds take turns, so that a short campaign has each style. */
-enum dense_style random_style_of_seed(const struct random_ask *ask, uint64_t seed)
+enum dense_style random_style_of_seed(const struct world_options *ask, uint64_t seed)
 {
     static const enum dense_style styles[STYLE_CYCLE] = {
         [3] = STYLE_WALK, [4] = STYLE_FEW_PAIRS, [5] = STYLE_MANY_PAIRS, [7] = STYLE_OPERATOR};
@@ -360,7 +360,7 @@ enum dense_style random_style_of_seed(const struct random_ask *ask, uint64_t see
     return style == STYLE_OPERATOR && !has_operator ? STYLE_WALK : style;
 }
 
-kind_set random_aimed_kinds(const struct random_ask *ask)
+kind_set random_aimed_kinds(const struct world_options *ask)
 {
     struct dense_request request;
 
@@ -368,7 +368,7 @@ kind_set random_aimed_kinds(const struct random_ask *ask)
     return has_calm_worlds(ask) ? possible(ask) & ~ask->omit : 0;
 }
 
-static enum world_form form_of(const struct random_ask *ask)
+static enum world_form form_of(const struct world_options *ask)
 {
     const kind_set kinds = possible(ask) & ~ask->omit;
     const bool locking = random_tests_locking(ask);
@@ -387,12 +387,12 @@ static enum world_form form_of(const struct random_ask *ask)
                                                                                    : FORM_DENSE;
 }
 
-bool random_takes_over(const struct random_ask *ask, struct dense_request *request)
+bool random_takes_over(const struct world_options *ask, struct dense_request *request)
 {
     return dense_request_make(ask, request) && form_of(&request->ask) != FORM_SCATTERED;
 }
 
-bool random_is_dense(const struct random_ask *ask)
+bool random_is_dense(const struct world_options *ask)
 {
     struct dense_request request;
 

@@ -11,18 +11,18 @@
 #define ROUNDS_MOST    63u
 #define AIMED_EVERY_MS 500u /* the triggers expect the pace of the calibration */
 
-bool random_has_tests(const struct random_ask *ask)
+bool random_has_tests(const struct world_options *ask)
 {
     return layers_have(ask->guest, LAYER_TEMPLATES);
 }
 
-uint32_t random_sheltered_servers(const struct random_ask *ask)
+uint32_t random_sheltered_servers(const struct world_options *ask)
 {
     return ask->base != NULL && random_has_tests(ask) ? templates_sheltered_servers(ask->base) : 0;
 }
 
 /* Episodes are made of crashes and partitions, and a single server then has neither. */
-kind_set random_sheltered_kinds(const struct random_ask *ask)
+kind_set random_sheltered_kinds(const struct world_options *ask)
 {
     const uint32_t sheltered = random_sheltered_servers(ask);
 

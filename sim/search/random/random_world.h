@@ -60,7 +60,7 @@ enum dense_style {
 struct world {
     enum world_form form;
     enum dense_style style;
-    const struct random_ask *ask;
+    const struct world_options *ask;
     const struct guest *guest;
     struct draws draws;
     struct kind_order order;
@@ -136,7 +136,7 @@ bool random_base_replaces(const struct scenario *base, const char *line);
 /* The service may need its timed lines in order to come up. */
 bool random_base_acts_early(const struct scenario *base);
 /* Does its `fuzz` line have faults at random times? */
-bool random_has_own_faults(const struct random_ask *ask);
+bool random_has_own_faults(const struct world_options *ask);
 /* Copy its lines for the time after the faults, or all the others, like random_put_base. */
 void random_copy_base(struct world *world, bool late);
 /* May the generator set this option of the `fuzz` line? */
@@ -150,10 +150,10 @@ void random_await_retransmission(struct world *world, uint64_t healed_ms, uint64
 extern const char *const random_kind_names[];
 extern const char *const random_profile_names[];
 /* True if the guest has a generator of its own, but this one writes the world, for `request`. */
-bool random_takes_over(const struct random_ask *ask, struct dense_request *request);
+bool random_takes_over(const struct world_options *ask, struct dense_request *request);
 /* The kinds of faults that calm worlds aim at events. */
-kind_set random_aimed_kinds(const struct random_ask *ask);
-enum dense_style random_style_of_seed(const struct random_ask *ask, uint64_t seed);
+kind_set random_aimed_kinds(const struct world_options *ask);
+enum dense_style random_style_of_seed(const struct world_options *ask, uint64_t seed);
 /* The kinds that a scattered world chooses alike, and injects at independent times. */
 kind_set random_basic_kinds(void);
 /* The kinds that many systems exclude. With programs, one seed of so many has them. */
@@ -167,9 +167,9 @@ bool random_lists_kinds(const struct guest *guest, const char *line);
 bool random_membership_verbs(const struct guest *guest, const char *verbs[2]);
 
 /* ---- random_tests.c: the worlds of test templates ---- */
-bool random_has_tests(const struct random_ask *ask);
+bool random_has_tests(const struct world_options *ask);
 /* The kinds of faults that can hit none of their servers. */
-kind_set random_sheltered_kinds(const struct random_ask *ask);
+kind_set random_sheltered_kinds(const struct world_options *ask);
 /* Complete the `tests` line, once the duration of the faults is known. */
 void random_write_tests(struct world *world);
 

@@ -30,6 +30,6 @@ void twins_schedule(const struct twins_space *space, uint64_t nth, struct twins_
 
 /* The space that `ask` enumerates, which may be beyond the limits above. It has no servers if the
  * guest's template is invalid. `text` is a buffer. */
-struct twins_space random_space(const struct random_ask *ask, struct bytes *text);
+struct twins_space random_space(const struct world_options *ask, struct bytes *text);
 
 #endif

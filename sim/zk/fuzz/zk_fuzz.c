@@ -102,7 +102,7 @@ void fuzz_write_part(struct fuzz *fuzz, enum part_id part)
 
 /* ---- the world ---- */
 
-static struct fuzz fuzz_begin(const struct random_ask *ask, struct bytes *out)
+static struct fuzz fuzz_begin(const struct world_options *ask, struct bytes *out)
 {
     struct fuzz fuzz = {
         .ask = ask,
@@ -114,7 +114,7 @@ static struct fuzz fuzz_begin(const struct random_ask *ask, struct bytes *out)
     return fuzz;
 }
 
-static kind_set kinds_of(const struct random_ask *ask)
+static kind_set kinds_of(const struct world_options *ask)
 {
     return fuzz_begin(ask, NULL).kinds;
 }
@@ -130,7 +130,7 @@ static void put_ensemble(struct fuzz *fuzz)
     fuzz_put_config(fuzz);
 }
 
-static void write_world(const struct random_ask *ask, struct bytes *out)
+static void write_world(const struct world_options *ask, struct bytes *out)
 {
     struct fuzz fuzz = fuzz_begin(ask, out);
     struct fuzz_config config = {.count = 0};

@@ -272,7 +272,7 @@ void fuzz_write_bad_client(void *context)
 
 void fuzz_choose_behaviours(struct fuzz *fuzz)
 {
-    const struct random_ask *ask = fuzz->ask;
+    const struct world_options *ask = fuzz->ask;
     /* An observer neither votes nor leads. */
     const kind_set of_observers = KINDS_BEHAVIOURS & ~(BIT(TWIN) | BIT(BAD_CLIENT) | KINDS_SCHEMES);
     kind_set from = KINDS_BEHAVIOURS;
@@ -301,7 +301,7 @@ void fuzz_choose_behaviours(struct fuzz *fuzz)
 
 void fuzz_choose_faulty(struct fuzz *fuzz)
 {
-    const struct random_ask *ask = fuzz->ask;
+    const struct world_options *ask = fuzz->ask;
     struct draws draws = fuzz->draws; /* the cluster line continues with its own stream */
     uint32_t count = fuzz_has(fuzz, BIT(TWO_FAULTY)) ? 2 : 1;
 

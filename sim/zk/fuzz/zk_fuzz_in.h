@@ -115,7 +115,7 @@ struct fuzz_config {
 };
 
 struct fuzz {
-    const struct random_ask *ask;
+    const struct world_options *ask;
     struct world_text *world;
     struct fuzz_config *config;
     struct bytes *out; /* the section of `world` that is being written */
@@ -170,10 +170,10 @@ void fuzz_choose_kinds(struct fuzz *fuzz);
 /* The kinds that the programs of the command line allow, and the voters that they need or 0. */
 kind_set fuzz_kinds_for_programs(const struct fuzz *fuzz);
 uint32_t fuzz_voters_for_programs(const struct fuzz *fuzz);
-kind_set fuzz_operator_kinds(const struct random_ask *ask);
+kind_set fuzz_operator_kinds(const struct world_options *ask);
 void fuzz_write_actions(void *context);
 void fuzz_write_applications(struct fuzz *fuzz);
-bool fuzz_describe_dense(const struct random_ask *ask, struct dense_system *system);
+bool fuzz_describe_dense(const struct world_options *ask, struct dense_system *system);
 
 /* ---- text: zk_fuzz_put.c ---- */
 void fuzz_put(struct fuzz *fuzz, const char *words);

@@ -73,7 +73,7 @@ kind_set fuzz_kinds_in(uint32_t common)
     return fault_kinds_in(common) & fault_kinds_for(FOR_ZOOKEEPER) & ~BIT(STALL);
 }
 
-static kind_set kinds_of_profile(const struct random_ask *ask)
+static kind_set kinds_of_profile(const struct world_options *ask)
 {
     return fuzz_kinds_in(profiles[ask->profile].common) | profiles[ask->profile].further;
 }
@@ -115,7 +115,7 @@ static kind_set draw_faults(struct fuzz *fuzz)
 
 static kind_set fit_to_programs(struct fuzz *fuzz, kind_set kinds)
 {
-    const struct random_ask *ask = fuzz->ask;
+    const struct world_options *ask = fuzz->ask;
 
     /* The worlds of applications are too costly to waste. */
     kinds = ask->traits.has_applications ? kinds_of_profile(ask) : kinds;

@@ -51,7 +51,7 @@ uint32_t fuzz_voters_for_programs(const struct fuzz *fuzz)
 }
 
 /* For the worlds that do not choose a size. */
-static uint32_t usual_voters(const struct random_ask *ask)
+static uint32_t usual_voters(const struct world_options *ask)
 {
     const uint32_t voters = ask->servers != 0 ? ask->servers : voters_for(&ask->traits);
 
@@ -60,7 +60,7 @@ static uint32_t usual_voters(const struct random_ask *ask)
 
 /* ---- the operator ---- */
 
-kind_set fuzz_operator_kinds(const struct random_ask *ask)
+kind_set fuzz_operator_kinds(const struct world_options *ask)
 {
     const struct programs *programs = programs_of(&ask->traits);
 
@@ -126,7 +126,7 @@ static void read_base(struct base *base)
 }
 
 /* So many copies of a single program, or two of each. Returns the number of clients. */
-static uint32_t put_copies(const struct random_ask *ask, uint64_t copies, struct bytes *out)
+static uint32_t put_copies(const struct world_options *ask, uint64_t copies, struct bytes *out)
 {
     const struct programs *programs = programs_of(&ask->traits);
     uint32_t applications = 0;
@@ -285,7 +285,7 @@ void fuzz_write_applications(struct fuzz *fuzz)
 
 /* ---- dense worlds ---- */
 
-static void write_dense_setup(const struct random_ask *ask, struct world_text *text)
+static void write_dense_setup(const struct world_options *ask, struct world_text *text)
 {
     struct base base = {.scenario = ask->base};
 
@@ -323,7 +323,7 @@ static const char *const application_lines[] = {"at +10s", /* they finish their 
                                                 NULL};
 
 /* Apache needs seconds of CPU time for each of the many restarts, and often fails to come back. */
-bool fuzz_describe_dense(const struct random_ask *ask, struct dense_system *system)
+bool fuzz_describe_dense(const struct world_options *ask, struct dense_system *system)
 {
     const bool applications = ask->traits.has_applications;
     struct base base = {.scenario = ask->base};
