@@ -273,7 +273,7 @@ bool testing_world_open(struct testing *testing, const struct testing_options *o
     if (testing->run == NULL || !run_open(testing->run, &run_options, &report)) {
         return refuse(name, testing->run == NULL ? "out of memory" : report.defect);
     }
-    testing->sim = run_face(testing->run)->sim;
+    testing->sim = guest_run_of(testing->run)->sim;
     testing->door = sim_count(testing->sim) - 1; /* the last client */
     testing->server_count = testing->scenario->server_count;
     testing->frame_max = read_frame_max(testing);

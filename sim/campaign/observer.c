@@ -315,7 +315,7 @@ static void on_open(void *context, struct run *run)
     const uint32_t servers = run_scenario(run)->server_count;
 
     observer->whole = run;
-    observer->run = run_face(run);
+    observer->run = guest_run_of(run);
     observer->servers = servers < OBSERVED_MAX ? servers : OBSERVED_MAX;
     if (observer->learned != NULL) {
         observer->learned->servers = observer->servers;

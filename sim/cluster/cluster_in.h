@@ -105,7 +105,7 @@ struct cluster_run {
 
 static inline struct cluster_run *cluster_run(const struct guest_run *run)
 {
-    return layers_get(run, LAYER_CLUSTER)->face.state;
+    return layers_get(run, LAYER_CLUSTER)->guest_run.state;
 }
 
 /* ---- groups: cluster_groups.c ---- */

@@ -35,7 +35,7 @@ const struct guest_role ensemble_role = {"zookeeper", false, "all ZooKeeper serv
 
 static void resolve_leader(struct guest_run *run, uint32_t index, struct guest_set *set)
 {
-    ensemble.guest->roles[0].resolve(&layers_get(run, LAYER_ENSEMBLE)->face, index, set);
+    ensemble.guest->roles[0].resolve(&layers_get(run, LAYER_ENSEMBLE)->guest_run, index, set);
 }
 
 struct guest_role ensemble_leader_role(void)

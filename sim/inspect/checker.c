@@ -142,7 +142,7 @@ static enum run_result conclude(struct run *run, const struct place *place, int 
 
         text_init(&kind, buffer, sizeof(buffer));
         run_put_printable(title, &kind);
-        guest_explain(run_face(run), RUN_CHECKER, buffer, SIM_NONE);
+        guest_explain(guest_run_of(run), RUN_CHECKER, buffer, SIM_NONE);
         run_put_printable(line.len > 0 ? line : title, why);
         return RUN_VIOLATED;
     }

@@ -81,7 +81,7 @@ static void print_output(struct run *run, FILE *file, uint32_t process, bool hon
     struct run_printed line;
 
     for (uint32_t cursor = 0; file != NULL && run_next_printed(run, &cursor, &line);) {
-        if (honest && guest_lies(run_face(run), line.process)) {
+        if (honest && guest_lies(guest_run_of(run), line.process)) {
             continue;
         }
         if (process == SIM_NONE) {
@@ -115,7 +115,7 @@ static void write_program(struct folder *folder, uint32_t process)
 {
     static const char *const endings[] = {
         [DIR_DATA] = "", [DIR_LOG] = ".log", [DIR_CONF] = ".conf"};
-    struct sim *sim = run_face(folder->run)->sim;
+    struct sim *sim = guest_run_of(folder->run)->sim;
     const char *name = run_process_name(folder->run, process);
     struct file_view view;
     char path[64];
@@ -133,14 +133,14 @@ static void write_program(struct folder *folder, uint32_t process)
 
 static void write_processes(struct folder *folder)
 {
-    const struct guest_run *face = run_face(folder->run);
+    const struct guest_run *guest_run = guest_run_of(folder->run);
     FILE *file = create(folder, "", span_text("processes.txt"));
 
     for (uint32_t p = 0; file != NULL && p < run_process_count(folder->run); p++) {
         fprintf(file, "%s %s %s %s\n", run_process_name(folder->run, p),
                 run_process_is_client(folder->run, p) ? "client" : "server",
-                sim_is_up(face->sim, p) ? "up" : "down",
-                guest_set_has(&face->liars, p) ? "faulty" : "honest");
+                sim_is_up(guest_run->sim, p) ? "up" : "down",
+                guest_set_has(&guest_run->liars, p) ? "faulty" : "honest");
     }
     finish(folder, file);
 }
@@ -152,12 +152,12 @@ bool folder_write(struct run *run, const char *root, struct text *why)
     struct bytes znodes;
 
     write_output(&folder, "output.log", SIM_NONE, false);
-    if (guest_has_claim(run_face(run)->guest)) {
+    if (guest_has_claim(guest_run_of(run)->guest)) {
         write_output(&folder, "honest.log", SIM_NONE, true);
     }
     write_processes(&folder);
     for (uint32_t p = 0; p < run_process_count(run); p++) {
-        if (sim_is_program(run_face(run)->sim, p)) {
+        if (sim_is_program(guest_run_of(run)->sim, p)) {
             write_program(&folder, p);
         }
     }

@@ -1,7 +1,7 @@
 #include "sim/layers/layers_run.h"
 #include "base/ensure.h"
 
-/* ---- faces ---- */
+/* ---- the guest_run of each layer ---- */
 
 /* A layer with a table of its own gets the options of the line that have the same names. The rest
  * are zero. NULL when out of memory. */
@@ -36,11 +36,11 @@ bool layers_open(struct layers_run *all, struct run *run, const struct guest_run
 
         ENSURE(all->by_kind[layers[i].kind] == NULL);
         all->by_kind[layers[i].kind] = it;
-        *it = (struct layer_run){.face = *like, .layer = layers[i], .all = all};
-        it->face.state = mem_get_zero(like->mem, it->layer.guest->state_bytes + 16);
-        it->face.options = options_for(it->layer.guest, like);
-        it->face.recording = like->recording && !it->layer.unrecorded;
-        good = good && it->face.state != NULL && it->face.options != NULL;
+        *it = (struct layer_run){.guest_run = *like, .layer = layers[i], .all = all};
+        it->guest_run.state = mem_get_zero(like->mem, it->layer.guest->state_bytes + 16);
+        it->guest_run.options = options_for(it->layer.guest, like);
+        it->guest_run.recording = like->recording && !it->layer.unrecorded;
+        good = good && it->guest_run.state != NULL && it->guest_run.options != NULL;
     }
     return good;
 }
@@ -48,20 +48,21 @@ bool layers_open(struct layers_run *all, struct run *run, const struct guest_run
 void layers_share(struct layers_run *all)
 {
     for (uint32_t i = 1; i < all->count; i++) {
-        all->at[i].face.liars = all->at[0].face.liars;
-        all->at[i].face.telling = all->at[0].face.telling;
+        all->at[i].guest_run.liars = all->at[0].guest_run.liars;
+        all->at[i].guest_run.telling = all->at[0].guest_run.telling;
     }
 }
 
-struct guest_run *layers_face_of(struct layers_run *all, enum layer_table table, uint32_t index)
+struct guest_run *layers_guest_run_of(struct layers_run *all, enum layer_table table,
+                                      uint32_t index)
 {
-    const struct guest_layers *layers = all->at[0].face.guest->layers;
+    const struct guest_layers *layers = all->at[0].guest_run.guest->layers;
     uint32_t position = all->count - 1;
 
     while (position > 0 && index < layers->first[position][table]) {
         position--;
     }
-    return &all->at[position].face;
+    return &all->at[position].guest_run;
 }
 
 /* ---- processes ---- */
@@ -82,7 +83,7 @@ static uint32_t floor_of(const struct layers_run *all, uint32_t process)
 
 static void claim(struct layers_run *all, uint32_t position, uint32_t first_process)
 {
-    const uint32_t end = sim_count(all->at[0].face.sim);
+    const uint32_t end = sim_count(all->at[0].guest_run.sim);
 
     for (uint32_t p = first_process; p < end && p < GUEST_PROCESS_MAX; p++) {
         all->owners[p] = (uint8_t)position;
@@ -97,14 +98,14 @@ static enum err build(struct guest_run *run, struct text *why)
 
     for (uint32_t i = 0; i < all->count; i++) {
         if (all->at[i].layer.prepare != NULL) {
-            all->at[i].layer.prepare(&all->at[i].face);
+            all->at[i].layer.prepare(&all->at[i].guest_run);
         }
     }
     for (uint32_t i = 0; i < all->count && err == ERR_OK; i++) {
         const uint32_t first_process = sim_count(run->sim);
 
         if (all->at[i].layer.guest->build != NULL) {
-            err = all->at[i].layer.guest->build(&all->at[i].face, why);
+            err = all->at[i].layer.guest->build(&all->at[i].guest_run, why);
             claim(all, i, first_process);
         }
     }
@@ -123,7 +124,7 @@ static enum err add_client(struct guest_run *run, const char *name,
         ENSURE(top > 0);
         top--;
     }
-    err = all->at[top].layer.guest->add_client(&all->at[top].face, name, values, why);
+    err = all->at[top].layer.guest->add_client(&all->at[top].guest_run, name, values, why);
     claim(all, top, first_process);
     return err;
 }
@@ -135,7 +136,7 @@ enum err layers_adopt(struct guest_run *run)
 
     for (uint32_t i = 0; i < all->count && err == ERR_OK; i++) {
         if (all->at[i].layer.adopt != NULL) {
-            err = all->at[i].layer.adopt(&all->at[i].face);
+            err = all->at[i].layer.adopt(&all->at[i].guest_run);
         }
     }
     return err;
@@ -149,7 +150,7 @@ static void begin(struct guest_run *run)
 
     for (uint32_t i = 0; i < all->count; i++) {
         if (all->at[i].layer.guest->begin != NULL) {
-            all->at[i].layer.guest->begin(&all->at[i].face);
+            all->at[i].layer.guest->begin(&all->at[i].guest_run);
         }
     }
 }
@@ -160,7 +161,7 @@ static void trace(struct guest_run *run, const struct sim_event *event)
 
     for (uint32_t i = owner_of(all, event->process) + 1; i-- > 0;) {
         if (all->at[i].layer.guest->trace != NULL) {
-            all->at[i].layer.guest->trace(&all->at[i].face, event);
+            all->at[i].layer.guest->trace(&all->at[i].guest_run, event);
             return;
         }
     }
@@ -178,7 +179,7 @@ static enum sim_verdict tap(struct guest_run *run, const struct sim_event *event
         struct layer_run *it = &all->at[i - 1];
 
         if (it->layer.guest->tap != NULL && (it->layer.guest->tap_mask >> event->at & 1) != 0) {
-            verdict = sim_stronger(verdict, it->layer.guest->tap(&it->face, event));
+            verdict = sim_stronger(verdict, it->layer.guest->tap(&it->guest_run, event));
         }
     }
     return verdict;
@@ -190,7 +191,7 @@ static void fault(struct guest_run *run, uint32_t process, const char *word)
 
     for (uint32_t i = all->count; i-- > floor_of(all, process);) {
         if (all->at[i].layer.guest->fault != NULL) {
-            all->at[i].layer.guest->fault(&all->at[i].face, process, word);
+            all->at[i].layer.guest->fault(&all->at[i].guest_run, process, word);
         }
     }
 }
@@ -201,7 +202,7 @@ static void finish(struct guest_run *run)
 
     for (uint32_t i = all->count; i-- > 0;) {
         if (all->at[i].layer.guest->finish != NULL) {
-            all->at[i].layer.guest->finish(&all->at[i].face);
+            all->at[i].layer.guest->finish(&all->at[i].guest_run);
         }
     }
 }
@@ -214,8 +215,9 @@ static int64_t identity(const struct guest_run *run, uint32_t process)
 {
     const struct layers_run *all = layers_of(run);
 
-    return floor_of(all, process) > 0 ? INT64_MIN + process
-                                      : all->at[0].layer.guest->identity(&all->at[0].face, process);
+    return floor_of(all, process) > 0
+               ? INT64_MIN + process
+               : all->at[0].layer.guest->identity(&all->at[0].guest_run, process);
 }
 
 /* The layer of the event's message. */
@@ -235,7 +237,7 @@ static bool about(struct guest_run *run, const struct sim_event *event, const st
     struct layer_run *it = carrier_of(all, event);
 
     return it->layer.guest->about != NULL && it >= &all->at[floor_of(all, op->process)] &&
-           it->layer.guest->about(&it->face, event, op);
+           it->layer.guest->about(&it->guest_run, event, op);
 }
 
 static void words(struct guest_run *run, const struct sim_event *event, struct text *text)
@@ -243,7 +245,7 @@ static void words(struct guest_run *run, const struct sim_event *event, struct t
     struct layer_run *it = carrier_of(layers_of(run), event);
 
     if (it->layer.guest->words != NULL) {
-        it->layer.guest->words(&it->face, event, text);
+        it->layer.guest->words(&it->guest_run, event, text);
     }
 }
 
@@ -253,7 +255,7 @@ static void look(struct guest_run *run, uint32_t process, struct guest_look *fie
     struct layer_run *it = &all->at[owner_of(all, process)];
 
     if (it->layer.guest->look != NULL) {
-        it->layer.guest->look(&it->face, process, fields);
+        it->layer.guest->look(&it->guest_run, process, fields);
     }
 }
 
@@ -269,7 +271,7 @@ void layers_set_functions(struct guest_layers *layers)
     for (uint32_t i = 0; i < layers->count; i++) {
         const struct guest *own = layers->at[i].guest;
 
-        /* These are called with the lowest face. */
+        /* These are called with the lowest `guest_run`. */
         ENSURE(i == 0 || own->identity == NULL);
         ENSURE(i == 0 || own->waits == NULL);
         guest->tap_mask |= own->tap_mask;

@@ -1,7 +1,7 @@
 /* layers_run.h - the layers of a guest during one run.
  *
- * Each layer has its own `struct guest_run`, its face, with its own state and options. The
- * functions here accept any face of the run. A process belongs to the layer that has added it, and
+ * Each layer has its own `struct guest_run`, with its own state and options. The
+ * functions here accept any of them. A process belongs to the layer that has added it, and
  * the joined guest passes calls on by these rules:
  *
  *     build, begin    every layer, from the bottom up
@@ -20,7 +20,7 @@
 struct run;
 
 struct layer_run {
-    struct guest_run face; /* first */
+    struct guest_run guest_run; /* first */
     struct layer layer;
     struct layers_run *all;
 };
@@ -37,11 +37,12 @@ struct layers_run {
 /* Give each layer of like->guest a copy of `like`, with its own zeroed state from like->mem.
  * Returns false when out of memory. */
 bool layers_open(struct layers_run *all, struct run *run, const struct guest_run *like);
-/* The runner and the lowest layer change `liars` and `telling` in the lowest face. This copies them
- * to the others. */
+/* The runner and the lowest layer change `liars` and `telling` in the lowest `guest_run`. This
+ * copies them to the others. */
 void layers_share(struct layers_run *all);
-/* The face for the entry with this index in a joined table. */
-struct guest_run *layers_face_of(struct layers_run *all, enum layer_table table, uint32_t index);
+/* The `guest_run` for the entry with this index in a joined table. */
+struct guest_run *layers_guest_run_of(struct layers_run *all, enum layer_table table,
+                                      uint32_t index);
 /* Tell the layers that take part that the next process is an application of theirs. */
 enum err layers_adopt(struct guest_run *run);
 /* Set the functions of a joined guest. */

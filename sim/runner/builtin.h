@@ -120,7 +120,7 @@ uint64_t guest_sending_well_us(const struct guest_run *run, uint32_t from, uint3
 
 bool guest_has_watchdog(const struct guest_run *run);
 /* The value of features= in the `cluster` line, for a program; empty without that option. */
-struct span guest_take_features(struct guest_run *face);
+struct span guest_take_features(struct guest_run *guest_run);
 /* Would this printed line fire a trigger? */
 bool guest_awaits_line(const struct guest_run *run, struct span line);
 /* The same for a write to this file through a mapping. */

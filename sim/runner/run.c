@@ -62,9 +62,9 @@ const struct scenario *run_scenario(const struct run *run)
     return run->scenario;
 }
 
-struct guest_run *run_face(struct run *run)
+struct guest_run *guest_run_of(struct run *run)
 {
-    return run->face;
+    return run->guest_run;
 }
 
 uint32_t guest_state(const struct guest_run *run, uint32_t process)
@@ -76,7 +76,7 @@ uint32_t guest_state(const struct guest_run *run, uint32_t process)
 
 void run_add_liar(struct run *run, uint32_t process)
 {
-    guest_set_add(&run->face->liars, process);
+    guest_set_add(&run->guest_run->liars, process);
     layers_share(&run->layers);
 }
 

@@ -76,7 +76,7 @@ struct run {
     volatile bool interrupted;
 
     struct layers_run layers;
-    struct guest_run *face;            /* of the lowest layer */
+    struct guest_run *guest_run;       /* of the lowest layer */
     const struct run_hooks *hooks;     /* NULL if no layer has any */
     struct guest_value *options_given; /* of the cluster line */
 
@@ -121,9 +121,9 @@ struct run {
     struct run_situation *situations; /* NULL without options.states */
 };
 
-static inline struct run *run_of(const struct guest_run *face)
+static inline struct run *run_of(const struct guest_run *guest_run)
 {
-    return layers_of(face)->run;
+    return layers_of(guest_run)->run;
 }
 
 /* Zeroed memory for this run; NULL ends the world with a defect. */

@@ -325,7 +325,7 @@ bool run_go(struct run *run, uint64_t until_us, struct sim_finding *finding);
  * Returns NULL, or the reason why a line did nothing (valid until the next call). */
 const char *run_order(struct run *run, const struct scenario *orders);
 void run_close(struct run *run);
-struct guest_run *run_face(struct run *run);
+struct guest_run *guest_run_of(struct run *run);
 /* Call the guest's `look` or `words`, which must exist. These two also work for a twin. */
 void run_look(struct run *run, uint32_t process, struct guest_look *look);
 void run_words(struct run *run, const struct sim_event *event, struct text *text);

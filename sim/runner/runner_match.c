@@ -137,7 +137,7 @@ static bool tests_hold(struct run *run, const struct scn_pattern *pattern,
             struct sim_event buffer;
 
             holds = op != NULL && guest->about != NULL &&
-                    guest->about(run->face, run_twins_as_original(run, event, &buffer), op);
+                    guest->about(run->guest_run, run_twins_as_original(run, event, &buffer), op);
         } else if (pattern->trace != NULL) {
             holds = test_trace(run, pattern, test, where, event->effect);
         } else {

@@ -106,7 +106,7 @@ static void resolve_rest(struct run *run, const struct run_where *where,
 {
     struct guest_set all;
 
-    guest_servers(run->face, &all);
+    guest_servers(run->guest_run, &all);
     run_twins_add_to(run, &all);
     for (uint32_t i = guest_set_next(&all, 0); i != SIM_NONE; i = guest_set_next(&all, i + 1)) {
         if ((named == NULL || !guest_set_has(named, i)) && i != where->self && i != where->peer) {
@@ -126,7 +126,7 @@ static void resolve_one(struct run *run, const struct scn_role *role, const stru
         return;
     case SCN_ROLE_GUEST:
         run->scenario->guest->roles[role->index].resolve(
-            layers_face_of(&run->layers, LAYER_ROLES, role->index), role->number, &more);
+            layers_guest_run_of(&run->layers, LAYER_ROLES, role->index), role->number, &more);
         if (guest_set_next(&more, sim_count(run->sim)) != SIM_NONE) {
             (void)run_check_range(run, "a process that a role's `resolve` adds",
                                   guest_set_next(&more, sim_count(run->sim)), sim_count(run->sim));
@@ -134,11 +134,11 @@ static void resolve_one(struct run *run, const struct scn_role *role, const stru
         }
         break;
     case SCN_ROLE_ALL:
-        guest_servers(run->face, &more);
+        guest_servers(run->guest_run, &more);
         run_twins_add_to(run, &more);
         break;
     case SCN_ROLE_CLIENTS:
-        guest_clients(run->face, &more);
+        guest_clients(run->guest_run, &more);
         break;
     case SCN_ROLE_EVERYONE:
     case SCN_ROLE_ANY:
@@ -151,7 +151,7 @@ static void resolve_one(struct run *run, const struct scn_role *role, const stru
         break;
     case SCN_ROLE_HONEST:
         resolve_rest(run, &(struct run_where){.self = SIM_NONE, .peer = SIM_NONE},
-                     &run->face->liars, &more);
+                     &run->guest_run->liars, &more);
         break;
     case SCN_ROLE_SELF:
         guest_set_add(&more, where->self);
@@ -232,5 +232,5 @@ int64_t run_identity(struct run *run, uint32_t process)
     const struct guest *guest = run->scenario->guest;
 
     process = sim_original(run->sim, process);
-    return guest->identity == NULL ? (int64_t)process : guest->identity(run->face, process);
+    return guest->identity == NULL ? (int64_t)process : guest->identity(run->guest_run, process);
 }

@@ -281,7 +281,7 @@ struct service_run {
 
 static inline struct service_run *service_run(const struct guest_run *run)
 {
-    return layers_get(run, LAYER_SERVICE)->face.state;
+    return layers_get(run, LAYER_SERVICE)->guest_run.state;
 }
 
 /* NULL for a server. */

@@ -23,7 +23,7 @@ static void say(struct run *run, const struct execution *execution, const char *
     text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%.*s #%u %s", (int)name.len, (const char *)name.at, execution->task.number,
                 words);
-    guest_say(run->face, GUEST_SAY_CLIENT, execution->task.host, span_text(buffer));
+    guest_say(run->guest_run, GUEST_SAY_CLIENT, execution->task.host, span_text(buffer));
 }
 
 static void take_off_list(struct templates_run *tests, const struct execution *execution)
@@ -62,11 +62,11 @@ static void take_end(struct run *run, struct task *task)
     text_str(&words, task->state == TASK_KILLED ? "is killed" : "ends with ");
     if (task->state != TASK_KILLED) {
         programs_put_end(task->code, &words);
-        guest_check_meets(run->face, run_find_check(run, OUTPUT_COMMAND_CHECK),
+        guest_check_meets(run->guest_run, run_find_check(run, OUTPUT_COMMAND_CHECK),
                           task->state == TASK_SUCCEEDED || fails);
     }
     say(run, execution, buffer);
-    guest_op_end(run->face, execution->op->tag, fates[task->state], (struct span){0});
+    guest_op_end(run->guest_run, execution->op->tag, fates[task->state], (struct span){0});
     take_off_list(tests, execution);
     run_count(run, EVIDENCE_COMMANDS);
     if (met_fault && test_stage_of(execution->offer->command.kind) == STAGE_WORKLOAD) {
@@ -90,7 +90,7 @@ void templates_execute(struct run *run, struct offer *offer)
 {
     struct templates_run *tests = templates_of(run);
     struct execution *execution = run_get(run, sizeof(*execution));
-    struct guest_op *op = guest_op_begin(run->face, offer->process, offer->command.name);
+    struct guest_op *op = guest_op_begin(run->guest_run, offer->process, offer->command.name);
 
     if (execution == NULL || op == NULL) {
         return;

@@ -76,9 +76,9 @@ static void list_offers(struct run *run, bool shelters)
     }
 }
 
-static void begin(struct guest_run *face)
+static void begin(struct guest_run *guest_run)
 {
-    struct run *run = run_of(face);
+    struct run *run = run_of(guest_run);
     struct templates_run *tests = templates_of(run);
 
     tests->selection = templates_selection(run->scenario);
@@ -86,11 +86,11 @@ static void begin(struct guest_run *face)
         templates_next_template(run->scenario, tests->selection, (struct span){0});
     tests->width = tests->width == 0 ? WIDTH_USUAL : tests->width;
     tests->every_us = tests->every_us == 0 ? EVERY_USUAL_US : tests->every_us;
-    tests->seed = tests->seed == 0 ? face->seed : tests->seed;
+    tests->seed = tests->seed == 0 ? guest_run->seed : tests->seed;
     list_offers(run, tests->line == NULL || tests->line->args[TESTS_HOST_FAULTS].number == 0);
     tests->line = tests->line == NULL ? run->scenario->cluster : tests->line;
-    guest_check_counts(face, run_find_check(run, OUTPUT_COMMAND_CHECK));
-    guest_check_counts(face, run_find_check(run, OUTPUT_SETUP_CHECK));
+    guest_check_counts(guest_run, run_find_check(run, OUTPUT_COMMAND_CHECK));
+    guest_check_counts(guest_run, run_find_check(run, OUTPUT_SETUP_CHECK));
     if (!run->failed && run_assertions(run) != NULL) {
         templates_declare(run);
         templates_begin(run);

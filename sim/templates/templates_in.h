@@ -52,7 +52,7 @@ struct templates_run {
 
 static inline struct templates_run *templates_of(const struct run *run)
 {
-    return layers_get(run->face, LAYER_TEMPLATES)->face.state;
+    return layers_get(run->guest_run, LAYER_TEMPLATES)->guest_run.state;
 }
 
 /* ---- templates_schedule.c ---- */

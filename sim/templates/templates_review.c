@@ -55,10 +55,11 @@ void templates_count_success(struct run *run, const struct offer *offer)
 
 const char *templates_explain_set_up(const struct run *run, struct text *why)
 {
-    const struct templates_cluster *cluster = layers_get(run->face, LAYER_TEMPLATES)->layer.setting;
+    const struct templates_cluster *cluster =
+        layers_get(run->guest_run, LAYER_TEMPLATES)->layer.setting;
     const struct templates_run *tests = templates_of(run);
 
-    if (!cluster->has_done_steps(run->face, why)) {
+    if (!cluster->has_done_steps(run->guest_run, why)) {
         return "`sim run --trace messages` shows the output of that step";
     }
     if (!output_of(run)->is_set_up) {
@@ -158,7 +159,7 @@ static void warn_of_exit(struct run *run)
                         "%s has exited, so its test commands could not run; end its command with "
                         "`sleep infinity`",
                         host->name);
-            guest_warn(run->face, "host-exited", span_text(buffer));
+            guest_warn(run->guest_run, "host-exited", span_text(buffer));
         }
     }
 }
@@ -169,7 +170,7 @@ void templates_review(struct run *run)
         return;
     }
     warn_of_exit(run);
-    if (!run->options.generated && templates_are_ready(run->face, NULL)) {
+    if (!run->options.generated && templates_are_ready(run->guest_run, NULL)) {
         review_commands(run);
         review_assertions(run);
     }

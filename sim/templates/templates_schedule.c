@@ -117,7 +117,7 @@ static void take_round(struct sim *sim, void *context, uint64_t argument)
 
 static void begin_workload(struct run *run)
 {
-    guest_check_meets(run->face, run_find_check(run, OUTPUT_SETUP_CHECK), true);
+    guest_check_meets(run->guest_run, run_find_check(run, OUTPUT_SETUP_CHECK), true);
     enter(run, TESTS_DRIVE);
     take_round(run->sim, run, 0);
     if (templates_of(run)->verifies) {
@@ -138,7 +138,7 @@ static void report_set_up(struct run *run, uint64_t limit_us)
     scenario_print_time(&why, (int64_t)limit_us);
     text_str(&why, ": ");
     exits_of(run)->advice = templates_explain_set_up(run, &why);
-    guest_fail_by(run->face, OUTPUT_SETUP_CHECK,
+    guest_fail_by(run->guest_run, OUTPUT_SETUP_CHECK,
                   first != NULL ? first->task.host : templates_of(run)->offers[0].process,
                   strchr(buffer, ':') + 2, span_text(buffer));
 }
@@ -157,12 +157,13 @@ static bool hosts_are_up(const struct run *run)
 
 static void continue_set_up(struct run *run)
 {
-    const struct templates_cluster *cluster = layers_get(run->face, LAYER_TEMPLATES)->layer.setting;
+    const struct templates_cluster *cluster =
+        layers_get(run->guest_run, LAYER_TEMPLATES)->layer.setting;
     const struct scn_line *warmup = run->scenario->warmup;
     const uint64_t limit_us = warmup != NULL && warmup->time_us > 0 ? warmup->time_us : SET_UP_US;
     struct templates_run *tests = templates_of(run);
     const bool ready = tests->running == NULL && output_of(run)->is_set_up &&
-                       cluster->has_done_steps(run->face, NULL) && hosts_are_up(run);
+                       cluster->has_done_steps(run->guest_run, NULL) && hosts_are_up(run);
 
     if (ready && tests->progress.offered[TEST_FIRST] == 0) {
         begin_workload(run);
@@ -199,7 +200,7 @@ static void kill_overdue(struct run *run, struct execution *execution)
     text_init(&why, buffer, sizeof(buffer));
     put_overdue(run, execution, &why);
     text_str(&why, ", so it was killed; look for a hang, or raise recovery=");
-    guest_warn(run->face, "command-overdue", span_text(buffer));
+    guest_warn(run->guest_run, "command-overdue", span_text(buffer));
     task_kill(run, &execution->task);
 }
 
@@ -285,7 +286,7 @@ static void spoil(struct run *run, const struct execution *execution)
                 execution->offer->command.kind == TEST_FIRST
                     ? "begin the faults after `when formed`"
                     : "end all faults before `verify`");
-    guest_warn(run->face, "command-disturbed", span_text(buffer));
+    guest_warn(run->guest_run, "command-disturbed", span_text(buffer));
     enter(run, TESTS_SPOILT);
 }
 
@@ -296,8 +297,8 @@ static void skip_faults(struct sim *sim, void *context, uint64_t argument)
 
     (void)sim;
     (void)argument;
-    if (!run->over && guest_has_watchdog(run->face) && run_hurry(run, SIM_NONE)) {
-        guest_say(run->face, GUEST_SAY_ROLE, SIM_NONE,
+    if (!run->over && guest_has_watchdog(run->guest_run) && run_hurry(run, SIM_NONE)) {
+        guest_say(run->guest_run, GUEST_SAY_ROLE, SIM_NONE,
                   span_text("the only driver has ended, so the world skips its remaining faults"));
         run_hurry_end(run, SIM_NONE); /* the lines after the repairs still wait */
     }

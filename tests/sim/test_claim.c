@@ -257,9 +257,9 @@ START_TEST(test_the_role_honest_needs_a_claim)
 }
 END_TEST
 
-static void resolve_first(struct guest_run *face, uint32_t index, struct guest_set *set)
+static void resolve_first(struct guest_run *guest_run, uint32_t index, struct guest_set *set)
 {
-    (void)face;
+    (void)guest_run;
     (void)index;
     guest_set_add(set, 0);
 }

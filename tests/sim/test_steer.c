@@ -22,7 +22,7 @@ static struct steered begin(uint64_t seed)
 
     steered.run = run_make(steered.scenario);
     ck_assert(run_open(steered.run, &options, &steered.report));
-    steered.sim = run_face(steered.run)->sim;
+    steered.sim = guest_run_of(steered.run)->sim;
     return steered;
 }
 

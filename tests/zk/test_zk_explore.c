@@ -58,7 +58,7 @@ static uint64_t state_after(struct explore *explore, struct explore_fault fault)
     ck_assert(run_begin(run, &options, &report));
     ck_assert(run_go(run, fault.event.at_us, &finding));
     ck_assert(run_has_fired(run, explore_trigger_line(explore, 0)));
-    state = sim_digest(run_face(run)->sim);
+    state = sim_digest(guest_run_of(run)->sim);
     run_close(run);
     run_drop(run);
     scenario_drop(scenario);

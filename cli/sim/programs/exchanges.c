@@ -248,7 +248,7 @@ static void on_open(void *context, struct run *run)
 {
     struct exchanges *all = context;
 
-    all->run = run_face(run);
+    all->run = guest_run_of(run);
     sim_add_tap(all->run->sim,
                 1u << SIM_AT_SEND | 1u << SIM_AT_RECEIVE | 1u << SIM_AT_TRACE |
                     1u << SIM_AT_STEPPED,

@@ -28,7 +28,7 @@ static struct {
 static void write_core(uint32_t process, const struct tracee *tracee, int signal)
 {
     const char *name = run_process_name(cores.run, process);
-    const uint64_t now_us = sim_now(run_face(cores.run)->sim);
+    const uint64_t now_us = sim_now(guest_run_of(cores.run)->sim);
     char executable[PATH_MAX];
     char path[PATH_MAX];
     char buffer[9 * PATH_MAX];
@@ -56,7 +56,7 @@ static void write_core(uint32_t process, const struct tracee *tracee, int signal
 
 static const struct tracer *tracer_of(uint32_t process)
 {
-    const struct kernel *kernel = kernel_find(run_face(cores.run), process);
+    const struct kernel *kernel = kernel_find(guest_run_of(cores.run), process);
 
     return kernel == NULL ? NULL : kernel_tracer(kernel);
 }
@@ -101,7 +101,7 @@ int unmodified_cores_end(void)
 void unmodified_put_stacks(struct run *run, struct bytes *out)
 {
     for (uint32_t p = 0; p < run_process_count(run); p++) {
-        struct kernel *kernel = kernel_find(run_face(run), p);
+        struct kernel *kernel = kernel_find(guest_run_of(run), p);
 
         if (kernel != NULL) {
             kernel_put_stacks(kernel, out);

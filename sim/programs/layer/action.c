@@ -31,7 +31,7 @@ const struct program_command *action_entry(struct run *run, const struct guest_c
                                            enum part_kind kind)
 {
     const struct program_command *command = actions_of_server(
-        guest_programs(run->face), kind, span_text(run_process_name(run, call->process)));
+        guest_programs(run->guest_run), kind, span_text(run_process_name(run, call->process)));
     char buffer[80];
     struct text why;
 
@@ -100,7 +100,7 @@ void action_say(struct run *run, const struct action *action, const char *words)
     text_str(&text, text.len > 0 ? ": " : "");
     put_action(run, action, &text);
     text_format(&text, ": %s", words);
-    guest_say(run->face, GUEST_SAY_CLIENT, lane_of(run, action), span_text(buffer));
+    guest_say(run->guest_run, GUEST_SAY_CLIENT, lane_of(run, action), span_text(buffer));
 }
 
 void action_end(struct run *run, struct action *action, enum guest_fate fate)
@@ -163,9 +163,9 @@ static void report_failure(struct run *run, const struct action *action)
     run_noop_text(run, action->line, "never-succeeded", buffer);
 }
 
-void actions_finish(struct guest_run *face)
+void actions_finish(struct guest_run *guest_run)
 {
-    struct run *run = run_of(face);
+    struct run *run = run_of(guest_run);
     const struct action *last = actions_of(run)->last;
     bool *settled = last == NULL ? NULL : run_get(run, run->scenario->line_count + 1);
 

@@ -51,7 +51,7 @@ struct action *action_begin(struct run *run, const struct guest_call *call, cons
                             const struct guest_value *timeout);
 void action_say(struct run *run, const struct action *action, const char *words);
 void action_end(struct run *run, struct action *action, enum guest_fate fate);
-void actions_finish(struct guest_run *face);
+void actions_finish(struct guest_run *guest_run);
 enum guest_truth actions_ask_done(struct guest_run *run, const struct guest_value *values,
                                   struct guest_answer *answer);
 

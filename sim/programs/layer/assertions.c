@@ -122,7 +122,7 @@ static void report(struct run *run, uint32_t process, const struct json_value *a
     text_format(&text, "%s has violated ", run_process_name(run, process));
     put_name(assertion, &text);
     put_location(assertion, &text);
-    guest_fail_by(run->face, OUTPUT_ASSERTION_CHECK, process, "", span_text(buffer));
+    guest_fail_by(run->guest_run, OUTPUT_ASSERTION_CHECK, process, "", span_text(buffer));
     if (first) { /* the message is a constant, so its numbers are a part of its identity */
         text_init(&text, output_of(run)->cause, sizeof(output_of(run)->cause));
         put_name(assertion, &text);
@@ -155,7 +155,7 @@ static void take_assertion(struct run *run, uint32_t process, const struct json_
         return;
     }
     run_count(run, EVIDENCE_OBSERVED);
-    guest_check_meets(run->face, run_find_check(run, OUTPUT_ASSERTION_CHECK), true);
+    guest_check_meets(run->guest_run, run_find_check(run, OUTPUT_ASSERTION_CHECK), true);
     run_program_works(run, process);
     if (of_place ? !wanted : span_is(type, "always") && !holds) {
         report(run, process, assertion);
@@ -168,7 +168,7 @@ void run_take_assertion(struct run *run, uint32_t process, struct span line)
     struct json_value value;
     struct span key;
 
-    if (text_trim(line).len == 0 || guest_hides(run->face, process)) {
+    if (text_trim(line).len == 0 || guest_hides(run->guest_run, process)) {
         return;
     }
     json_open_line(&in, line);
@@ -181,7 +181,7 @@ void run_take_assertion(struct run *run, uint32_t process, struct span line)
         }
     }
     if (in.wrong != NULL) {
-        guest_warn(run->face, "assertion-unread",
+        guest_warn(run->guest_run, "assertion-unread",
                    span_text("a line in the file for assertions is not a JSON object, so a failed "
                              "assertion may have been missed"));
     }

@@ -166,7 +166,7 @@ void decisions_take_line(struct run *run, uint32_t process, struct span line)
         return;
     }
     guest_set_add(&key->servers, process);
-    if (!guest_lies(run->face, process)) {
+    if (!guest_lies(run->guest_run, process)) {
         add_honest(run, key, process);
     }
 }

@@ -76,7 +76,7 @@ void run_note_power_loss(struct run *run, uint32_t process)
 bool run_disk_explains(const struct run *run, uint32_t process)
 {
     const struct run_life *life = &exits_of(run)->lives[process];
-    const uint64_t limit_us = guest_has_quirk(run->face, QUIRK_SHORT_EXCUSE)
+    const uint64_t limit_us = guest_has_quirk(run->guest_run, QUIRK_SHORT_EXCUSE)
                                   ? SHORT_EXCUSE_US
                                   : exits_of(run)->recovery_us;
 
@@ -103,7 +103,7 @@ void run_excuse_event(struct run *run, const struct sim_event *event)
     struct run_life *life = &exits_of(run)->lives[event->process];
 
     if (event->at == SIM_AT_START) {
-        guest_file_is_read(run->face, event->process, RUN_WHOLE_DISK);
+        guest_file_is_read(run->guest_run, event->process, RUN_WHOLE_DISK);
     } else if (event->at == SIM_AT_PAUSE) {
         life->now.paused_us = event->now_us;
     } else if (event->at == SIM_AT_RESUME) {

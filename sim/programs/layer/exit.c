@@ -52,7 +52,7 @@ static void fail(struct run *run, const struct end *end, const char *verb, const
                                    ? (struct span){0}
                                    : exits_of(run)->lives[end->process].now.frame;
     }
-    guest_fail_by(run->face, OUTPUT_EXIT_CHECK, end->process,
+    guest_fail_by(run->guest_run, OUTPUT_EXIT_CHECK, end->process,
                   end->error.words[0] != 0 ? end->error.words : end->how, span_text(buffer));
 }
 
@@ -64,7 +64,7 @@ static void warn(struct run *run, const struct end *end, const char *what)
     text_init(&why, buffer, sizeof(buffer));
     text_format(&why, "%s %s ", run_process_name(run, end->process), what);
     put_how(end, &why);
-    guest_warn(run->face, RUN_EXITED, span_text(buffer));
+    guest_warn(run->guest_run, RUN_EXITED, span_text(buffer));
 }
 
 static void note_death(struct run *run, const struct end *end)
@@ -92,13 +92,13 @@ static bool was_told_to_stop(const struct run *run, const struct end *end)
 static bool is_intended(struct run *run, const struct end *end)
 {
     return was_told_to_stop(run, end) || run_expects_exit(run, end->process) ||
-           guest_hides(run->face, end->process) ||
+           guest_hides(run->guest_run, end->process) ||
            (end->whole && end->code == 0 && is_application(run, end->process));
 }
 
 static void accept_end(struct run *run, const struct end *end)
 {
-    if (guest_hides(run->face, end->process)) {
+    if (guest_hides(run->guest_run, end->process)) {
         return;
     }
     if (was_told_to_stop(run, end) || run_expects_exit(run, end->process)) {
@@ -108,7 +108,7 @@ static void accept_end(struct run *run, const struct end *end)
         return;
     }
     if (end->whole && (end->crash != CRASH_NONE || evidence_faults(run_evidence(run)) == 0)) {
-        guest_check_is_off(run->face, run_find_check(run, OUTPUT_EXIT_CHECK),
+        guest_check_is_off(run->guest_run, run_find_check(run, OUTPUT_EXIT_CHECK),
                            "a program failed while the file waited for its exit");
     }
     if (end->crash != CRASH_NONE) {
@@ -256,7 +256,7 @@ static void rest(struct run *run, const struct end *end)
     struct run_life *life = &exits_of(run)->lives[end->process];
 
     life->rests = life->now.awaited.count >= life->ports.count &&
-                  !guest_has_quirk(run->face, QUIRK_COMMON_PORTS);
+                  !guest_has_quirk(run->guest_run, QUIRK_COMMON_PORTS);
     (void)run_restart(run, end->process, false);
 }
 
@@ -382,7 +382,7 @@ void run_take_life_event(struct run *run, const struct sim_event *event)
         life->abandoned = false;
         order_take_start(run, process);
         output_of(run)->signalled.bits[process / 64] &= ~(1ull << process % 64);
-        if (!guest_has_watchdog(run->face)) {
+        if (!guest_has_watchdog(run->guest_run)) {
             run->processes[process].death.len = 0;
         }
     }

@@ -73,7 +73,7 @@ static bool may_idle(const struct run *run, uint32_t server)
                         evidence_all(run_evidence(run), EVIDENCE_ACKNOWLEDGED) > 0;
     const bool gave_up = run->processes[server].exited && !exits_of(run)->lives[server].rests;
 
-    return guest_hides(run->face, server) || guest_is_away(run->face, server) ||
+    return guest_hides(run->guest_run, server) || guest_is_away(run->guest_run, server) ||
            (serves && !gave_up && !guest_set_has(&jobs_of(run)->asked, server));
 }
 
@@ -98,7 +98,7 @@ static bool is_lifeless(const struct run *run, uint32_t process)
     const struct run_life *life = &exits_of(run)->lives[process];
 
     return run->scenario->guest->service != NULL && process < run->server_count &&
-           sim_incarnation(run->sim, process) > 0 && !guest_hides(run->face, process) &&
+           sim_incarnation(run->sim, process) > 0 && !guest_hides(run->guest_run, process) &&
            !life->has_listened && !life->has_sent && !has_printed(run, process);
 }
 

@@ -27,7 +27,7 @@ struct programs_run {
 
 static struct programs_run *state_of(const struct run *run)
 {
-    return layers_get(run->face, LAYER_PROGRAMS)->face.state;
+    return layers_get(run->guest_run, LAYER_PROGRAMS)->guest_run.state;
 }
 
 struct run_output *output_of(const struct run *run)

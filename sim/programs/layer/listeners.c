@@ -34,7 +34,7 @@ void guest_awaits_connections(struct guest_run *run, uint32_t process, uint16_t 
 static bool is_open(const struct run *run, uint32_t process, uint32_t port)
 {
     return sim_is_listening(run->sim, process, port) &&
-           (guest_has_quirk(run->face, QUIRK_COMMON_PORTS) ||
+           (guest_has_quirk(run->guest_run, QUIRK_COMMON_PORTS) ||
             list_has(&exits_of(run)->lives[process].now.awaited, port));
 }
 
@@ -62,7 +62,7 @@ static bool is_common(const struct run *run, uint32_t process, uint32_t port)
 /* During its first start, a server may listen on ports that it needs only once. */
 void run_note_ports(struct run *run)
 {
-    const bool only_common = guest_has_quirk(run->face, QUIRK_COMMON_PORTS);
+    const bool only_common = guest_has_quirk(run->guest_run, QUIRK_COMMON_PORTS);
 
     if (!exits_of(run)->watches_servers || (run->scenario->warmup != NULL && !run->is_up)) {
         return;
@@ -93,7 +93,7 @@ static struct holders holders_of(const struct run *run, uint32_t port)
     struct holders holders = {0};
 
     for (uint32_t p = 0; p < run->server_count; p++) {
-        if (guest_must_recover(run->face, p)) {
+        if (guest_must_recover(run->guest_run, p)) {
             holders.before += list_has(&exits_of(run)->lives[p].ports, port) ? 1 : 0;
             holders.now += is_open(run, p, port) ? 1 : 0;
         }
@@ -110,7 +110,7 @@ static uint32_t count_new_ports(const struct run *run, uint32_t process)
     for (uint32_t i = 0; (port = sim_program_port(run->sim, process, i)) != 0; i++) {
         count += is_open(run, process, port) && holders_of(run, port).before == 0 ? 1 : 0;
     }
-    return guest_has_quirk(run->face, QUIRK_COMMON_PORTS) ? 0 : count;
+    return guest_has_quirk(run->guest_run, QUIRK_COMMON_PORTS) ? 0 : count;
 }
 
 static bool has_verify(const struct scenario *scenario)

@@ -96,7 +96,7 @@ static void submit(struct run *run, struct action *action, enum part_kind kind)
     member->submitted_us = sim_now(run->sim);
     member->began_in_doubt = member->in_doubt;
     operator_submit(run, action,
-                    actions_of_server(guest_programs(run->face), kind,
+                    actions_of_server(guest_programs(run->guest_run), kind,
                                       span_text(run_process_name(run, action->target))),
                     take_result);
 }
@@ -123,7 +123,7 @@ static void replace(struct run *run, uint32_t process)
 static bool is_overdue(const struct run *run, const struct member *member)
 {
     const uint64_t attempt_us =
-        guest_has_watchdog(run->face) ? sim_now(run->sim) - member->submitted_us : 0;
+        guest_has_watchdog(run->guest_run) ? sim_now(run->sim) - member->submitted_us : 0;
 
     return member->failed_us > member->join->op->begin_us &&
            run_faultless_us(run) > exits_of(run)->recovery_us + attempt_us;
@@ -140,8 +140,8 @@ static void give_up(struct run *run, struct member *member)
                 run_process_name(run, join->target), member->standing == JOINING ? "join" : "leave",
                 join->result);
     /* A cluster may refuse a removal, and the server is still a member then. */
-    if (guest_has_watchdog(run->face) && member->standing == JOINING) {
-        guest_fail_by(run->face, OUTPUT_HANG_CHECK, join->target, "a server cannot join",
+    if (guest_has_watchdog(run->guest_run) && member->standing == JOINING) {
+        guest_fail_by(run->guest_run, OUTPUT_HANG_CHECK, join->target, "a server cannot join",
                       span_text(buffer));
     } else {
         run_warn(run, join->line, "not-joined", buffer);

@@ -74,11 +74,11 @@ bool operator_add(struct run *run)
         return run_defect(run, "a run with an operator has at most 255 other processes", "");
     }
     setup = run_get(run, sizeof(*setup));
-    if (setup == NULL || layers_adopt(run->face) != ERR_OK) {
+    if (setup == NULL || layers_adopt(run->guest_run) != ERR_OK) {
         return false;
     }
-    *setup = plain_setup(run->face);
-    program = programs_make(run->face, setup);
+    *setup = plain_setup(run->guest_run);
+    program = programs_make(run->guest_run, setup);
     if (program != NULL) {
         run->operator_process = sim_add_program(run->sim, "operator", program, (struct span){0});
     }

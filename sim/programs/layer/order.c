@@ -13,7 +13,7 @@
 static const char *const *entry_of(const struct run *run, uint32_t process, enum part_kind kind)
 {
     static const char *const none[] = {NULL};
-    const struct program_host *host = guest_hosts(run->face)->at[process];
+    const struct program_host *host = guest_hosts(run->guest_run)->at[process];
 
     return host == NULL ? none : host_entry(host, kind);
 }
@@ -72,7 +72,7 @@ void order_retire(struct run *run, uint32_t process)
 {
     run->processes[process].retired = true;
     run->processes[process].stopped = true;
-    guest_program_works(run->face, process);
+    guest_program_works(run->guest_run, process);
     take_progress(run);
 }
 
@@ -97,7 +97,7 @@ static void take_check(struct run *run, struct task *task)
 {
     if (task->state == TASK_SUCCEEDED) {
         guest_set_add(&order_of(run)->ready, task->host);
-        guest_say(run->face, GUEST_SAY_ROLE, task->host, span_text("passes its health check"));
+        guest_say(run->guest_run, GUEST_SAY_ROLE, task->host, span_text("passes its health check"));
         take_progress(run);
     } else {
         plan_check(run, task->host, ((struct health_check *)task)->failures + 1);
@@ -161,9 +161,9 @@ void order_take_start(struct run *run, uint32_t process)
     }
 }
 
-bool guest_hosts_are_ready(const struct guest_run *face, struct text *why)
+bool guest_hosts_are_ready(const struct guest_run *guest_run, struct text *why)
 {
-    const struct run *run = run_of(face);
+    const struct run *run = run_of(guest_run);
     const struct run_order *order = order_of(run);
     uint32_t waiter = SIM_NONE;
 

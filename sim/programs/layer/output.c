@@ -66,7 +66,7 @@ static void tell_line(struct run *run, uint32_t process, struct span line, bool 
         text_init(&text, buffer, size);
         text_str(&text, "prints: ");
         run_put_printable(line, &text);
-        guest_say_line(run->face,
+        guest_say_line(run->guest_run,
                        &(struct guest_line){detail ? GUEST_SAY_DETAIL : GUEST_SAY_CLIENT, process,
                                             RUN_CODE_OUTPUT, NULL, span_make(buffer, text.len)});
         mem_put(&heap.mem, buffer, size);
@@ -170,7 +170,7 @@ void run_output_add(struct run *run, const struct sim_event *event)
         run_count(run, EVIDENCE_OBSERVED);
         note_checked(run, &entry);
         decisions_take_line(run, entry.process, entry.text);
-        if (run->face->telling) {
+        if (run->guest_run->telling) {
             tell_line(run, event->process, entry.text, entry.message);
         }
     }

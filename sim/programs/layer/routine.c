@@ -32,7 +32,7 @@ static void learn_routine(const struct run *run)
     struct run_output *output = output_of(run);
     struct guest_set ended = {0};
 
-    map_init(&output->routine, &run_of(run->face)->bump.mem, 0);
+    map_init(&output->routine, &run_of(run->guest_run)->bump.mem, 0);
     for (uint32_t i = output->calm_count; i-- > 0;) {
         const struct output_entry *entry = &output->entries[i];
 
@@ -116,7 +116,7 @@ static void count_shapes(const struct run *run, uint32_t server, uint64_t served
 static bool is_any_unreachable(const struct run *run)
 {
     for (uint32_t p = 0; p < run->server_count; p++) {
-        const struct guest_standing standing = guest_get_standing(run->face, p);
+        const struct guest_standing standing = guest_get_standing(run->guest_run, p);
 
         if (standing.down || standing.cut_count > 0) {
             return true;

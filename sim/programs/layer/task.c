@@ -122,7 +122,7 @@ void task_report(struct run *run, const struct task *task, const char *check, st
     if (task->crash != CRASH_NONE) {
         exits_of(run)->frame = exits_of(run)->lives[task->host].now.frame;
     }
-    guest_fail_by(run->face, check, task->host, error.words[0] != 0 ? error.words : how,
+    guest_fail_by(run->guest_run, check, task->host, error.words[0] != 0 ? error.words : how,
                   span_text(buffer));
     put_name_before_cause(output_of(run), name);
 }
@@ -131,7 +131,7 @@ void task_report_hang(struct run *run, const struct task *task, const char *chec
                       const char *why)
 {
     if (!sim_get_finding(run->sim, &(struct sim_finding){0})) {
-        guest_fail_by(run->face, check, task->host, "it does not end", span_text(why));
+        guest_fail_by(run->guest_run, check, task->host, "it does not end", span_text(why));
         put_name_before_cause(output_of(run), name);
     }
 }

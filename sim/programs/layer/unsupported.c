@@ -51,10 +51,10 @@ static void list_uses(struct run *run, uint32_t process)
         if (!use->harmless && !is_listed_earlier(run, process, use->what)) {
             put_use(run, process, use, &text);
             text_format(&text, ", or add --accept-unsupported %s%s%s", quote, name, quote);
-            guest_warn(run->face, "unsupported", span_make(buffer, text.len));
-        } else if (use->harmless && run->face->telling) {
+            guest_warn(run->guest_run, "unsupported", span_make(buffer, text.len));
+        } else if (use->harmless && run->guest_run->telling) {
             text_format(&text, "has probed in vain for %s; %s", use->what, use->harmless);
-            guest_say(run->face, GUEST_SAY_DETAIL, process, span_make(buffer, text.len));
+            guest_say(run->guest_run, GUEST_SAY_DETAIL, process, span_make(buffer, text.len));
         }
     }
 }

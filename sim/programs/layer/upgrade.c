@@ -102,7 +102,7 @@ static void restart(struct run *run, uint32_t process, const struct action *chan
     }
     run->processes[process].stopping = true;
     run_hit(run, process, "restart");
-    guest_terminate(run->face, process);
+    guest_terminate(run->guest_run, process);
     sim_schedule(run->sim, sim_now(run->sim) + change->timeout_us, time_out, run, process);
 }
 

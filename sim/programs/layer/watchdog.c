@@ -100,8 +100,8 @@ void run_begin_probation(struct run *run, uint32_t process)
     const uint64_t longer_us = 2 * uptime_us(run, process) + SETTLED_US;
     const uint64_t recovery_us = exits_of(run)->recovery_us;
 
-    if (guest_has_watchdog(run->face) && uptime_us(run, process) < recovery_us &&
-        !guest_has_quirk(run->face, QUIRK_COMMON_PORTS)) {
+    if (guest_has_watchdog(run->guest_run) && uptime_us(run, process) < recovery_us &&
+        !guest_has_quirk(run->guest_run, QUIRK_COMMON_PORTS)) {
         exits_of(run)->lives[process].probation_us =
             longer_us < recovery_us ? longer_us : recovery_us;
     }
@@ -119,7 +119,7 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
         sim_incarnation(sim, process) != argument / GUEST_PROCESS_MAX) {
         return;
     }
-    if (!supervised && guest_disk_fails(run->face, process)) {
+    if (!supervised && guest_disk_fails(run->guest_run, process)) {
         sim_schedule(sim, sim_now(sim) + BACK_OFF_US, restart, run, argument);
         return;
     }
@@ -143,13 +143,13 @@ void run_note_failed_start(struct run *run, uint32_t process, struct run_cited e
         life->failure.cited = error;
     }
     if (sim_now(run->sim) < life->failure.at_us + exits_of(run)->recovery_us ||
-        process >= run->server_count || !guest_has_watchdog(run->face) ||
+        process >= run->server_count || !guest_has_watchdog(run->guest_run) ||
         (run->server_count > 1 && guest_set_count(&cut) == run->server_count - 1) ||
-        guest_has_quirk(run->face, QUIRK_NO_EARLY_END)) {
+        guest_has_quirk(run->guest_run, QUIRK_NO_EARLY_END)) {
         return;
     }
     if (run_hurry(run, process)) {
-        guest_say(run->face, GUEST_SAY_ROLE, process,
+        guest_say(run->guest_run, GUEST_SAY_ROLE, process,
                   span_text("has failed to start for the recovery time, so the world skips its "
                             "remaining outages"));
     }
@@ -246,7 +246,7 @@ static void report_closed_port(struct run *run, uint32_t process)
                 run_process_name(run, process), run_missing_port(run, process));
     scenario_print_time(&why, (int64_t)exits_of(run)->recovery_us);
     text_str(&why, " without faults");
-    guest_fail_by(run->face, OUTPUT_HANG_CHECK, process, "a server does not listen",
+    guest_fail_by(run->guest_run, OUTPUT_HANG_CHECK, process, "a server does not listen",
                   span_text(buffer));
 }
 
@@ -268,13 +268,13 @@ static void look_at_servers(struct sim *sim, void *context, uint64_t argument)
             life->probation_us = 0;
         }
         if (run->processes[p].down || uptime_us(run, p) < recovery_us ||
-            guest_hides(run->face, p) || guest_is_away(run->face, p)) {
+            guest_hides(run->guest_run, p) || guest_is_away(run->guest_run, p)) {
             continue;
         }
         if (run_missing_port(run, p) == 0) {
             run_note_served(run, p);
-        } else if (guest_has_watchdog(run->face) && run_faultless_us(run) >= recovery_us &&
-                   guest_calm_us(run->face) >= recovery_us) {
+        } else if (guest_has_watchdog(run->guest_run) && run_faultless_us(run) >= recovery_us &&
+                   guest_calm_us(run->guest_run) >= recovery_us) {
             report_closed_port(run, p);
         }
     }
@@ -317,14 +317,14 @@ void run_watchdog_begin(struct run *run)
 {
     struct run_exits *exits = exits_of(run);
 
-    guest_check_counts(run->face, run_find_check(run, OUTPUT_ASSERTION_CHECK));
-    guest_check_counts(run->face, run_find_check(run, OUTPUT_HANG_CHECK));
+    guest_check_counts(run->guest_run, run_find_check(run, OUTPUT_ASSERTION_CHECK));
+    guest_check_counts(run->guest_run, run_find_check(run, OUTPUT_HANG_CHECK));
     exits->recovery_us = exits->watches_servers ? exits->recovery_us : RECOVERY_USUAL_US;
     exits->lives = run_get(run, run->process_count * sizeof(*exits->lives));
     for (uint32_t p = 0; exits->lives != NULL && p < run->process_count; p++) {
         exits->lives[p].sent_us = run_get(run, run->process_count * sizeof(uint64_t));
     }
-    if (guest_has_watchdog(run->face) || run_supervisor_us(run, 0) >= 0 ||
+    if (guest_has_watchdog(run->guest_run) || run_supervisor_us(run, 0) >= 0 ||
         asks_recovered(run->scenario)) {
         sim_schedule(run->sim, ROUND_US, look_at_servers, run, 0);
     }
@@ -335,8 +335,8 @@ void run_watchdog_begin(struct run *run)
 static void count_server(struct run *run, uint32_t process)
 {
     exits_of(run)->lives[process].watched = true;
-    guest_check_meets(run->face, run_find_check(run, OUTPUT_HANG_CHECK),
-                      guest_has_watchdog(run->face));
+    guest_check_meets(run->guest_run, run_find_check(run, OUTPUT_HANG_CHECK),
+                      guest_has_watchdog(run->guest_run));
 }
 
 void run_count_ports(struct run *run, uint32_t process)
@@ -359,9 +359,9 @@ static bool is_unwatched(const struct run *run, uint32_t process)
 {
     const struct run_life *lives = exits_of(run)->lives;
 
-    return exits_of(run)->watches_servers && guest_has_watchdog(run->face) &&
+    return exits_of(run)->watches_servers && guest_has_watchdog(run->guest_run) &&
            process < run->server_count && sim_is_program(run->sim, process) &&
-           !guest_hides(run->face, process) && !guest_is_away(run->face, process) &&
+           !guest_hides(run->guest_run, process) && !guest_is_away(run->guest_run, process) &&
            !order_may_exit(run, process) && (!lives[process].watched || lives[process].mute);
 }
 
@@ -396,7 +396,8 @@ void run_watchdog_count(struct run *run, bool passed)
 {
     struct evidence_count *counts = run_evidence(run)->counts;
     const bool watched = passed && exits_of(run)->watches_servers &&
-                         guest_has_watchdog(run->face) && evidence_faults(run_evidence(run)) > 0;
+                         guest_has_watchdog(run->guest_run) &&
+                         evidence_faults(run_evidence(run)) > 0;
 
     counts[EVIDENCE_WATCHED].all = watched;
     counts[EVIDENCE_PORTS_KNOWN].all &= watched;

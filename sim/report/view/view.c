@@ -235,11 +235,11 @@ static void on_open(void *context, struct run *run)
     struct view *view = context;
 
     view->run = run;
-    view->sim = run_face(run)->sim;
+    view->sim = guest_run_of(run)->sim;
     sim_add_tap(view->sim,
                 1u << SIM_AT_SEND | 1u << SIM_AT_RECEIVE | 1u << SIM_AT_APPEND | 1u << SIM_AT_SYNC |
                     1u << SIM_AT_SYNCED | 1u << SIM_AT_REPLACE | 1u << SIM_AT_STEPPED |
-                    (run_face(run)->guest->look == NULL ? 1u << SIM_AT_TRACE : 0),
+                    (guest_run_of(run)->guest->look == NULL ? 1u << SIM_AT_TRACE : 0),
                 tap, view);
     for (uint32_t i = 0; i < run_process_count(run); i++) {
         view_put(view, (struct view_event){

@@ -236,7 +236,7 @@ void view_saw(struct view *view, const struct sim_event *event)
 
 void view_look(struct view *view, uint32_t process)
 {
-    struct guest_run *run = run_face(view->run);
+    struct guest_run *run = guest_run_of(view->run);
     struct guest_look look = {.view = view, .process = process};
     struct view_group *said;
 

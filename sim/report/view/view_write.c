@@ -79,7 +79,7 @@ static int64_t told_value(const struct guest_run *run, const struct sim_event *e
 
 void view_fields(struct run *played, const struct sim_event *event, struct text *text)
 {
-    const struct guest_run *run = run_face(played);
+    const struct guest_run *run = guest_run_of(played);
     const struct sim_record *record = event->record;
     bool numbered = false;
 
@@ -283,17 +283,18 @@ static void put_note(struct json *json, const struct view *view, const struct ru
     json_put_str(json_break(json), "note", buffer);
 }
 
-static void put_processes(struct json *json, const struct run *run, const struct guest_run *face)
+static void put_processes(struct json *json, const struct run *run,
+                          const struct guest_run *guest_run)
 {
     json_put_list(json_break(json), "processes");
     for (uint32_t i = 0; i < run_process_count(run); i++) {
         json_put_map(json, NULL);
         json_put_str(json, "name", run_process_name(run, i));
         json_put_bool(json, "client", run_process_is_client(run, i));
-        if (face != NULL && sim_is_twin(face->sim, i)) {
-            json_put_u64(json, "twin_of", sim_original(face->sim, i));
+        if (guest_run != NULL && sim_is_twin(guest_run->sim, i)) {
+            json_put_u64(json, "twin_of", sim_original(guest_run->sim, i));
         }
-        json_put_flag(json, "faulty", face != NULL && guest_lies(face, i));
+        json_put_flag(json, "faulty", guest_run != NULL && guest_lies(guest_run, i));
         json_map_end(json);
     }
     json_list_end(json);
@@ -365,7 +366,7 @@ void view_write(struct view *view, const struct run *run, const struct run_repor
     if (view->members.len > 0) {
         json_put_raw(json_break(&json), NULL, view->members);
     }
-    put_processes(&json, run, view->run == NULL ? NULL : run_face(view->run));
+    put_processes(&json, run, view->run == NULL ? NULL : guest_run_of(view->run));
     put_states(&json, scenario->guest);
     put_colours(&json, scenario->guest->record_colours);
     put_verdicts(&json, report);

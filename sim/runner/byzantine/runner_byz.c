@@ -125,7 +125,7 @@ static void observe(struct run *run, const struct sim_event *event)
 {
     const struct run_where where = {.self = event->process, .peer = event->peer};
     struct run_draft *draft = &run->lies->mutation->draft;
-    bool honest = !guest_lies(run->face, event->process);
+    bool honest = !guest_lies(run->guest_run, event->process);
     bool arrives = event->arrival_us != UINT64_MAX;
     bool begun = false;
 
@@ -137,7 +137,7 @@ static void observe(struct run *run, const struct sim_event *event)
             pass_on(run, lie, event);
         } else if (lie->line->lie->kind == SCN_BYZ_COPY &&
                    (!honest || run_in(run, who, &where, event->process) ||
-                    (arrives && (guest_lies(run->face, event->peer) ||
+                    (arrives && (guest_lies(run->guest_run, event->peer) ||
                                  run_in(run, who, &where, event->peer))))) {
             if (!begun) {
                 run_draft_begin(run, draft, event, event->bytes);
@@ -215,7 +215,7 @@ static bool alter(struct run *run, struct run_byz *lie, const struct sim_event *
             send_extra(run, lie, draft, sim_now(run->sim) + (uint64_t)how->value)) {
             bytes_clear(&draft->bytes);
             lie->held = true;
-            guest_misbehaved(run->face, event->process);
+            guest_misbehaved(run->guest_run, event->process);
         }
         return false;
     }

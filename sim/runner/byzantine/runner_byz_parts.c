@@ -73,7 +73,7 @@ void run_draft_seal(struct run *run, struct run_draft *draft)
             uint32_t process = sim_original(run->sim, draft->process);
             uint32_t peer = sim_original(run->sim, draft->peer);
 
-            guest->byzantine->resign(run->face,
+            guest->byzantine->resign(run->guest_run,
                                      &(struct guest_altered){.process = process,
                                                              .peer = peer,
                                                              .name = draft->name,
@@ -112,7 +112,7 @@ static void replace(struct run *run, const struct run_draft *draft, uint32_t ind
     bytes_raw(&mutation->spare, draft->text.at + *done, part->at - *done);
     bytes_raw(&mutation->spare, mutation->value.at, mutation->value.len);
     *done = part->at + part->len;
-    if (run->face->telling && note->path[0] == 0) {
+    if (run->guest_run->telling && note->path[0] == 0) {
         text_init(&path, note->path, sizeof(note->path));
         parts_put_path(&draft->parts, index, NULL, &path);
         run_byz_show(draft, part_is_scalar(part), content_of(draft, index), note->original,

@@ -100,7 +100,7 @@ static void say(struct run *run, const struct run_byz *lie, const struct sim_eve
         run_tell_fault(run, event->process, RUN_CODE_BYZANTINE, values.at,
                        span_make(text.at, text.len));
     } else {
-        guest_say_line(run->face,
+        guest_say_line(run->guest_run,
                        &(struct guest_line){GUEST_SAY_DETAIL, event->process, RUN_CODE_BYZANTINE,
                                             values.at, span_make(text.at, text.len)});
     }
@@ -109,11 +109,11 @@ static void say(struct run *run, const struct run_byz *lie, const struct sim_eve
 void run_byz_report(struct run *run, struct run_byz *lie, const struct sim_event *event)
 {
     lie->told++;
-    guest_misbehaved(run->face, event->process);
+    guest_misbehaved(run->guest_run, event->process);
     run_disturb(run);
     run_touch(run, event->process, sim_now(run->sim));
     run_count_fault(run, "byz");
-    if (run->face->telling && (lie->told <= LIE_TOLD || run->options.record)) {
+    if (run->guest_run->telling && (lie->told <= LIE_TOLD || run->options.record)) {
         say(run, lie, event);
     }
 }

@@ -28,7 +28,7 @@ void guest_misbehaved(struct guest_run *run, uint32_t process)
 /* Two servers with one identity are one faulty node. */
 static uint32_t count_faulty(struct run *run)
 {
-    const struct guest_set *faulty = &run->face->liars;
+    const struct guest_set *faulty = &run->guest_run->liars;
     uint32_t count = 0;
 
     for (uint32_t p = guest_set_next(faulty, 0); p < run->server_count;
@@ -48,7 +48,7 @@ static uint32_t count_honest(const struct run *run, bool stopped)
     uint32_t count = 0;
 
     for (uint32_t p = 0; p < run->server_count; p++) {
-        count += !guest_lies(run->face, p) &&
+        count += !guest_lies(run->guest_run, p) &&
                          (!stopped || run->processes[p].down || run->processes[p].paused)
                      ? 1
                      : 0;
@@ -61,7 +61,7 @@ static uint32_t count_tolerated(const struct run *run)
     const struct guest *guest = run->scenario->guest;
 
     return guest_has_claim(guest)
-               ? guest->byzantine->tolerates(run->face->options, run->server_count)
+               ? guest->byzantine->tolerates(run->guest_run->options, run->server_count)
                : 0;
 }
 
@@ -91,7 +91,7 @@ static void note_trace(struct run *run, const struct sim_event *event)
 {
     const struct effect *effect = event->effect;
 
-    run->faulty->honest_traces += guest_lies(run->face, event->process) ? 0 : 1;
+    run->faulty->honest_traces += guest_lies(run->guest_run, event->process) ? 0 : 1;
     if (run->options.conduct != NULL && event->process < GUEST_PROCESS_MAX) {
         uint64_t hash = hash_bytes(effect->bytes, effect->id);
 
@@ -107,15 +107,16 @@ bool run_shows(struct run *run, const struct sim_event *event)
     } else if (event->at != SIM_AT_START && event->at != SIM_AT_CRASH && event->at != SIM_AT_HALT) {
         return true;
     }
-    return !guest_hides(run->face, event->process) || run->scenario->guest->byzantine->sees_faulty;
+    return !guest_hides(run->guest_run, event->process) ||
+           run->scenario->guest->byzantine->sees_faulty;
 }
 
 void run_claim_begin(struct run *run)
 {
-    const struct guest_set *faulty = &run->face->liars;
+    const struct guest_set *faulty = &run->guest_run->liars;
 
     for (uint32_t p = guest_set_next(faulty, 0); p != SIM_NONE; p = guest_set_next(faulty, p + 1)) {
-        sim_set_expendable(run->sim, p, guest_hides(run->face, p));
+        sim_set_expendable(run->sim, p, guest_hides(run->guest_run, p));
     }
     if (run->options.conduct != NULL) {
         memset(run->options.conduct, 0, GUEST_PROCESS_MAX * sizeof(*run->options.conduct));
@@ -137,7 +138,7 @@ void run_claim_flush(struct run *run)
         struct sim_event event = {
             .at = SIM_AT_TRACE, .now_us = sim_now(run->sim), .process = p, .peer = SIM_NONE};
 
-        for (uint32_t i = 0; !guest_lies(run->face, p) && !sim_get_finding(run->sim, &finding);
+        for (uint32_t i = 0; !guest_lies(run->guest_run, p) && !sim_get_finding(run->sim, &finding);
              i++) {
             event.effect = sim_waiting_effect(run->sim, p, i);
             if (event.effect == NULL || event.effect->kind == FX_HALT) {
@@ -147,7 +148,7 @@ void run_claim_flush(struct run *run)
                 event.bytes = event.effect->bytes;
                 note_trace(run, &event);
                 run_count_trace(run, event.effect->id);
-                guest->trace(run->face, &event);
+                guest->trace(run->guest_run, &event);
             }
         }
     }
@@ -160,8 +161,8 @@ static bool is_unhealed(const struct run *run)
             struct sim_link link;
 
             sim_get_link(run->sim, from, to, &link);
-            if ((link.cut || link.stall || link.lose_ppm > 0) && !guest_lies(run->face, from) &&
-                !guest_lies(run->face, to)) {
+            if ((link.cut || link.stall || link.lose_ppm > 0) &&
+                !guest_lies(run->guest_run, from) && !guest_lies(run->guest_run, to)) {
                 return true;
             }
         }
@@ -180,7 +181,7 @@ void run_claim_report(struct run *run, struct run_claim *claim)
                                 .honest_stopped = count_honest(run, true),
                                 .misdeeds = run->faulty->misdeeds,
                                 .honest_traces = run->faulty->honest_traces,
-                                .processes = run->face->liars};
+                                .processes = run->guest_run->liars};
     for (uint32_t twin = sim_count(run->sim); twin < run->process_count; twin++) {
         claim->twins_heard = claim->twins_heard || run_twins_are_heard(run, twin);
     }

@@ -117,7 +117,7 @@ static enum sim_verdict rounds_tap(void *context, struct sim *sim, const struct 
             !run_link_splits(run, &round->split, event->process, event->peer)) {
             continue;
         }
-        if (!rounds->at[i].dropped && run->face->telling) {
+        if (!rounds->at[i].dropped && run->guest_run->telling) {
             tell(run, rounds->at[i].line, event, number);
         }
         rounds->at[i].dropped = true;
@@ -129,7 +129,7 @@ static enum sim_verdict rounds_tap(void *context, struct sim *sim, const struct 
     }
     if (sim_is_twin(sim, event->process) && event->peer != event->process &&
         event->arrival_us != UINT64_MAX) {
-        guest_misbehaved(run->face, event->process);
+        guest_misbehaved(run->guest_run, event->process);
     }
     return SIM_GO;
 }

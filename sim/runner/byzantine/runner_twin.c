@@ -11,7 +11,7 @@
 
 struct run_twins {
     uint32_t (*add_program)(struct guest_run *run, const char *name, uint32_t original);
-    struct guest_run *adding_face;
+    struct guest_run *adding_guest_run;
     struct guest_set initialising; /* see guest_set_initialising */
     struct guest_set heard; /* the faulty processes from which an honest server has received data */
 };
@@ -28,7 +28,7 @@ void guest_set_twins(struct guest_run *run,
                      uint32_t (*add)(struct guest_run *run, const char *name, uint32_t original))
 {
     run_of(run)->twins->add_program = add;
-    run_of(run)->twins->adding_face = run;
+    run_of(run)->twins->adding_guest_run = run;
 }
 
 static enum sim_verdict hear(void *context, struct sim *sim, const struct sim_event *event)
@@ -36,8 +36,8 @@ static enum sim_verdict hear(void *context, struct sim *sim, const struct sim_ev
     struct run *run = context;
 
     (void)sim;
-    if (event->process < run->server_count && !guest_lies(run->face, event->process) &&
-        guest_lies(run->face, event->peer)) {
+    if (event->process < run->server_count && !guest_lies(run->guest_run, event->process) &&
+        guest_lies(run->guest_run, event->peer)) {
         guest_set_add(&run->twins->heard, event->peer);
     }
     return SIM_GO;
@@ -76,9 +76,10 @@ bool run_twins_build(struct run *run)
         if (line->kind == SCN_TWIN) {
             uint32_t original = scenario->names[line->from.at[0].index].index;
             const char *name = (const char *)scenario->names[line->name].text.at;
-            uint32_t twin = run->twins->add_program != NULL
-                                ? run->twins->add_program(run->twins->adding_face, name, original)
-                                : sim_add_twin(run->sim, name, original);
+            uint32_t twin =
+                run->twins->add_program != NULL
+                    ? run->twins->add_program(run->twins->adding_guest_run, name, original)
+                    : sim_add_twin(run->sim, name, original);
 
             if (twin == SIM_NONE) {
                 return run_defect(run, "out of memory while adding a twin", "");
@@ -173,7 +174,7 @@ void run_twins_hide(struct run *run, const struct scn_roles *roles, struct guest
     for (uint32_t i = 0; i < roles->count; i++) {
         if (roles->at[i].kind == SCN_ROLE_NAME &&
             run->scenario->names[roles->at[i].index].kind == SCN_NAME_TWIN) {
-            guest_warn(run->face, "twin-ignored",
+            guest_warn(run->guest_run, "twin-ignored",
                        span_text("a twin is left out of a parameter of the protocol, because the "
                                  "protocol cannot tell it from its original"));
         }
@@ -209,7 +210,7 @@ static void tell_trace(struct run *run, const struct sim_event *event)
                 text_i64(&text, (int64_t)numbers[k]);
             }
         }
-        guest_say(run->face, GUEST_SAY_DETAIL, event->process, span_make(text.at, text.len));
+        guest_say(run->guest_run, GUEST_SAY_DETAIL, event->process, span_make(text.at, text.len));
     }
 }
 
@@ -226,7 +227,7 @@ const struct sim_event *run_twins_mask(struct run *run, const struct sim_event *
 
         return copy ? NULL : run_twins_as_original(run, event, buffer);
     }
-    if (event->at == SIM_AT_TRACE && run->face->telling) {
+    if (event->at == SIM_AT_TRACE && run->guest_run->telling) {
         tell_trace(run, event);
     }
     return event->at == SIM_AT_ANSWER ? run_twins_as_original(run, event, buffer) : NULL;
@@ -246,16 +247,16 @@ enum err run_twins_call(struct run *run, const struct guest_verb *verb, struct g
     enum err err;
 
     call.process = stand_in(run, call.process);
-    err = verb->run(
-        layers_face_of(&run->layers, LAYER_VERBS, (uint32_t)(verb - run->scenario->guest->verbs)),
-        &call);
+    err = verb->run(layers_guest_run_of(&run->layers, LAYER_VERBS,
+                                        (uint32_t)(verb - run->scenario->guest->verbs)),
+                    &call);
     sim_stand_in(run->sim, SIM_NONE);
     return err;
 }
 
 void run_look(struct run *run, uint32_t process, struct guest_look *look)
 {
-    run->scenario->guest->look(run->face, stand_in(run, process), look);
+    run->scenario->guest->look(run->guest_run, stand_in(run, process), look);
     sim_stand_in(run->sim, SIM_NONE);
 }
 
@@ -263,5 +264,5 @@ void run_words(struct run *run, const struct sim_event *event, struct text *text
 {
     struct sim_event buffer;
 
-    run->scenario->guest->words(run->face, run_twins_as_original(run, event, &buffer), text);
+    run->scenario->guest->words(run->guest_run, run_twins_as_original(run, event, &buffer), text);
 }

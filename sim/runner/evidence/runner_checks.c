@@ -43,7 +43,7 @@ void run_warn_undeclared(struct run *run, const char *user, const char *table,
     if (nearest_found(near)) {
         text_format(&why, "; nearest: \"%.*s\"", (int)near->best.len, (const char *)near->best.at);
     }
-    guest_warn(run->face, "undeclared-name", span_make(why.at, why.len));
+    guest_warn(run->guest_run, "undeclared-name", span_make(why.at, why.len));
 }
 
 void run_check_name(struct run *run, const char *user, const char *check)

@@ -103,5 +103,5 @@ void guest_set_dump(struct guest_run *run, bool (*put)(struct guest_run *run, st
 
 bool run_put_dump(struct run *run, struct bytes *out)
 {
-    return run->inspection->put_dump != NULL && run->inspection->put_dump(run->face, out);
+    return run->inspection->put_dump != NULL && run->inspection->put_dump(run->guest_run, out);
 }

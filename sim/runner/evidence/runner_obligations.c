@@ -117,9 +117,9 @@ void guest_option_matches(struct guest_run *run, uint32_t option)
     run_of(run)->obligations->marks.options |= 1ull << option;
 }
 
-struct span guest_take_features(struct guest_run *face)
+struct span guest_take_features(struct guest_run *guest_run)
 {
-    struct run *run = run_of(face);
+    struct run *run = run_of(guest_run);
 
     run->obligations->marks.features_taken = true;
     return run->scenario->common_args[SCN_CLUSTER_FEATURES].text;
@@ -184,7 +184,7 @@ static bool is_last_moment(const struct run *run, const struct run_wait *wait)
 {
     return &run->scenario->lines[wait->line - 1] == run->scenario->fuzz &&
            (wait->impacts & STRETCHES) == 0 &&
-           sim_now(run->sim) + RUN_REACT_US > guest_end_us(run->face) && sim_now(run->sim) > 0;
+           sim_now(run->sim) + RUN_REACT_US > guest_end_us(run->guest_run) && sim_now(run->sim) > 0;
 }
 
 static void on_impact(void *context, enum sim_impact impact, uint32_t from, uint32_t to)

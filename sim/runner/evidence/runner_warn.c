@@ -227,12 +227,12 @@ void run_noop_part(struct run *run, const struct scn_line *line, uint32_t part, 
                             .code = code,
                             .partial = !run->over && run_is_met(run, line->number, 0)},
          span_text(why));
-    if (run->face->telling && !run->over) {
+    if (run->guest_run->telling && !run->over) {
         text_init(&text, buffer, sizeof(buffer));
         text_format(&text, "line %u has no effect: %s", line->number, why);
         text_init(&values, value_room, sizeof(value_room));
         text_format(&values, "line=%u reason=%s", line->number, code);
-        guest_say_line(run->face,
+        guest_say_line(run->guest_run,
                        &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_NO_EFFECT,
                                             values.at, span_make(text.at, text.len)});
     }
@@ -244,7 +244,8 @@ static uint32_t reporting_line(const struct run *run)
     uint32_t number = run->acting;
 
     for (uint32_t i = 0;
-         number == 0 && run->face->guest->service != NULL && i < run->scenario->line_count; i++) {
+         number == 0 && run->guest_run->guest->service != NULL && i < run->scenario->line_count;
+         i++) {
         const struct scn_line *line = &run->scenario->lines[i];
 
         number = line->kind == SCN_SETUP && strcmp(line->setup->name, "workload") == 0

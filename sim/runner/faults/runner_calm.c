@@ -117,8 +117,9 @@ static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_cou
         if (guest_set_has(failed, p) || run->processes[p].held || run->processes[p].retired) {
             continue;
         }
-        if (!works(run, p) || guest_disk_fails(run->face, p) || guest_disk_is_slow(run->face, p) ||
-            (down && !run->processes[p].client) || (exits_count && run->processes[p].away)) {
+        if (!works(run, p) || guest_disk_fails(run->guest_run, p) ||
+            guest_disk_is_slow(run->guest_run, p) || (down && !run->processes[p].client) ||
+            (exits_count && run->processes[p].away)) {
             return 0;
         }
         since_us = later(since_us, sim_glitch_us(run->sim, p));

@@ -11,7 +11,8 @@
 void run_tell_fault(struct run *run, uint32_t process, const char *code, const char *values,
                     struct span words)
 {
-    guest_say_line(run->face, &(struct guest_line){GUEST_SAY_FAULT, process, code, values, words});
+    guest_say_line(run->guest_run,
+                   &(struct guest_line){GUEST_SAY_FAULT, process, code, values, words});
     /* The plot shows the end of a fault without a label. */
     if (run->options.record && strcmp(code, RUN_CODE_FAULT_END) != 0) {
         run_record_tick(run, process, GUEST_SAY_FAULT, words);
@@ -29,7 +30,7 @@ static void notify(struct run *run, uint32_t process, const char *word)
 {
     run_states_fault(run, process, word);
     if (run->scenario->guest->fault != NULL && !sim_is_twin(run->sim, process)) {
-        run->scenario->guest->fault(run->face, process, word);
+        run->scenario->guest->fault(run->guest_run, process, word);
     }
 }
 

@@ -519,7 +519,8 @@ void run_link_warn_rate(struct run *run, const struct scn_line *line, enum scn_f
     }
     if ((fault == SCN_DUP || fault == SCN_REORDER) && run->scenario->guest->streams_only) {
         run_noop(run, line, RUN_NOOP_NO_DATAGRAMS);
-    } else if (rate->number < 1000000 && run->face->seed == 0 && run->options.outside == NULL) {
+    } else if (rate->number < 1000000 && run->guest_run->seed == 0 &&
+               run->options.outside == NULL) {
         run_noop(run, line, RUN_NOOP_NO_SEED);
     }
 }

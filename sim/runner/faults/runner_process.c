@@ -46,7 +46,7 @@ static void tell_process(struct run *run, uint32_t process, const struct fault *
     uint32_t state = run->processes[process].state;
     bool client = run->processes[process].client;
 
-    if (!run->face->telling) {
+    if (!run->guest_run->telling) {
         return;
     }
     text_init(&text, buffer, sizeof(buffer));
@@ -263,7 +263,7 @@ static void starve(struct run *run, const struct scn_arg *args, uint32_t process
     const struct scn_arg *left = &args[SCN_STARVE_LEFT];
 
     if (sim_is_program(run->sim, process)) {
-        guest_refuse(run->face, process, "starve", "it needs a hook in the allocator");
+        guest_refuse(run->guest_run, process, "starve", "it needs a hook in the allocator");
         return;
     }
     if (left->given) {

@@ -145,8 +145,8 @@ void run_act_crashed(struct run *run, uint32_t process)
 
 static void end_run(struct run *run, const struct scn_line *line)
 {
-    guest_say_line(run->face, &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_END, NULL,
-                                                   span_text("end of the run")});
+    guest_say_line(run->guest_run, &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_END,
+                                                        NULL, span_text("end of the run")});
     run_meet(run, line->number, 0);
     run->ended_by_line = true;
     sim_stop(run->sim);
@@ -214,7 +214,7 @@ static void verb_call(struct run *run, const struct scn_line *line, struct run_b
     err = run_twins_call(run, verb, call);
     if (err != ERR_OK) {
         if (call.op != NULL) {
-            guest_op_end(run->face, call.op->tag, GUEST_OP_FAILED, span_text(err_text(err)));
+            guest_op_end(run->guest_run, call.op->tag, GUEST_OP_FAILED, span_text(err_text(err)));
         }
         run_noop_error(run, line, err);
     } else {
@@ -290,7 +290,7 @@ static void verb_act(struct run *run, const struct scn_line *line, const struct 
             run_noop(run, line, RUN_NOOP_DOWN);
         } else if (action->verb->operation && sim_is_program(run->sim, p) &&
                    run->scenario->guest->service == NULL) {
-            guest_refuse(run->face, p, action->verb->name,
+            guest_refuse(run->guest_run, p, action->verb->name,
                          "an unmodified program makes its own requests; use `input` to direct it");
         } else {
             verb_calls(run, line, batch, where, p);

@@ -140,11 +140,11 @@ static enum guest_truth ask_checks(struct run *run, const struct scn_condition *
 }
 
 /* A guest requires its condition of every process in a role, but `any` needs only one of them. */
-static enum guest_truth ask_any(struct guest_run *face, const struct guest_condition *found,
+static enum guest_truth ask_any(struct guest_run *guest_run, const struct guest_condition *found,
                                 struct guest_value *values, struct guest_set *any,
                                 struct guest_answer *answer)
 {
-    for (uint32_t p = 0; p < sim_count(face->sim); p++) {
+    for (uint32_t p = 0; p < sim_count(guest_run->sim); p++) {
         char buffer[1];
         struct text unused;
         struct guest_answer one = {.process = SIM_NONE, .why = &unused};
@@ -152,9 +152,9 @@ static enum guest_truth ask_any(struct guest_run *face, const struct guest_condi
         text_init(&unused, buffer, sizeof(buffer));
         *any = (struct guest_set){0};
         guest_set_add(any, p);
-        if (found->ask(face, values, &one) == GUEST_HOLDS) {
+        if (found->ask(guest_run, values, &one) == GUEST_HOLDS) {
             answer->process = one.process == SIM_NONE ? p : one.process;
-            text_format(answer->why, "it is true for %s", run_process_name(run_of(face), p));
+            text_format(answer->why, "it is true for %s", run_process_name(run_of(guest_run), p));
             return GUEST_HOLDS;
         }
     }
@@ -167,7 +167,8 @@ static enum guest_truth ask_guest(struct run *run, const struct scn_condition *c
 {
     const struct guest_condition *found = &run->scenario->guest->conditions[condition->index];
     const struct run_where where = {.self = SIM_NONE, .peer = SIM_NONE};
-    struct guest_run *face = layers_face_of(&run->layers, LAYER_CONDITIONS, condition->index);
+    struct guest_run *guest_run =
+        layers_guest_run_of(&run->layers, LAYER_CONDITIONS, condition->index);
     struct guest_answer answer = {.process = SIM_NONE, .why = why};
     struct guest_value values[GUEST_PARAM_MAX];
     struct guest_set *any = NULL;
@@ -181,8 +182,8 @@ static enum guest_truth ask_guest(struct run *run, const struct scn_condition *c
             any = &values[i].set;
         }
     }
-    truth = any == NULL ? found->ask(face, values, &answer)
-                        : ask_any(face, found, values, any, &answer);
+    truth = any == NULL ? found->ask(guest_run, values, &answer)
+                        : ask_any(guest_run, found, values, any, &answer);
     if (!run_check_range(run, "the result of a condition's `ask`", truth, GUEST_VIOLATED + 1) ||
         (answer.process != SIM_NONE && !run_check_range(run, "the process that a condition names",
                                                         answer.process, run->process_count))) {
@@ -195,7 +196,7 @@ static enum guest_truth ask_guest(struct run *run, const struct scn_condition *c
 bool run_none_runs(const struct run *run)
 {
     for (uint32_t p = 0; p < run->server_count; p++) {
-        if (!run->processes[p].down && !guest_hides(run->face, p)) {
+        if (!run->processes[p].down && !guest_hides(run->guest_run, p)) {
             return false;
         }
     }

@@ -99,7 +99,7 @@ static void tell_verdict(struct run *run, const struct run_verdict *verdict, boo
     struct text text;
     struct text values;
 
-    if (!run->face->telling) {
+    if (!run->guest_run->telling) {
         return;
     }
     text_init(&text, buffer, sizeof(buffer));
@@ -112,9 +112,9 @@ static void tell_verdict(struct run *run, const struct run_verdict *verdict, boo
     }
     text_init(&values, value_room, sizeof(value_room));
     text_format(&values, "line=%u", verdict->line->number);
-    guest_say_line(run->face, &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE,
-                                                   held ? RUN_CODE_HELD : RUN_CODE_VIOLATED,
-                                                   values.at, span_make(text.at, text.len)});
+    guest_say_line(run->guest_run, &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE,
+                                                        held ? RUN_CODE_HELD : RUN_CODE_VIOLATED,
+                                                        values.at, span_make(text.at, text.len)});
 }
 
 void run_fail(struct run *run, struct run_verdict *verdict, struct span why)

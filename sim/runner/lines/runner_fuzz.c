@@ -38,8 +38,8 @@ enum draw_what {
 static uint64_t draw(const struct run *run, enum scn_fuzz_param feature, enum draw_what what,
                      uint64_t nth)
 {
-    return rand_keyed((nth & FUZZ_ANEW) != 0 ? run->fuzz->redrawn : run->face->seed, 0x66757a7au,
-                      (uint64_t)feature << 8 | what, nth);
+    return rand_keyed((nth & FUZZ_ANEW) != 0 ? run->fuzz->redrawn : run->guest_run->seed,
+                      0x66757a7au, (uint64_t)feature << 8 | what, nth);
 }
 
 /* Uniform in low..high, both included. */
@@ -53,7 +53,7 @@ static uint64_t draw_between(const struct run *run, enum scn_fuzz_param feature,
 
 static bool fuzzing(const struct run *run)
 {
-    return run->face->seed != 0 && run->scenario->fuzz != NULL;
+    return run->guest_run->seed != 0 && run->scenario->fuzz != NULL;
 }
 
 static const struct scn_arg *fuzz_arg(const struct run *run, enum scn_fuzz_param feature)
@@ -530,7 +530,7 @@ static void fuzz_quiet(struct sim *sim, void *context, uint64_t argument)
         return;
     }
     run->fuzz->quiet = true;
-    guest_say(run->face, GUEST_SAY_FAULT, SIM_NONE,
+    guest_say(run->guest_run, GUEST_SAY_FAULT, SIM_NONE,
               span_text("quiet period: links heal and all processes run"));
     if (run->options.unroll != NULL) {
         char buffer[UNROLL_LINE];
@@ -635,10 +635,11 @@ void run_redraw(struct run *run, uint64_t seed)
     ENSURE(run->fuzz->redrawn == 0 && seed != 0);
     sim_redraw(run->sim, seed);
     for (uint32_t i = 0;
-         run->face->seed == 0 && i < count * count && run_base_link(run, 0, 0) != NULL; i++) {
+         run->guest_run->seed == 0 && i < count * count && run_base_link(run, 0, 0) != NULL; i++) {
         sim_link_vary(run_base_link(run, i / count, i % count));
     }
-    for (uint32_t i = 0; run->face->seed == 0 && i < count && run_base_disk(run, i) != NULL; i++) {
+    for (uint32_t i = 0; run->guest_run->seed == 0 && i < count && run_base_disk(run, i) != NULL;
+         i++) {
         sim_disk_vary(run_base_disk(run, i));
     }
     run->fuzz->redrawn = seed;
@@ -662,7 +663,7 @@ void run_fuzz_idle(struct run *run, const struct scn_line *line)
     char buffer[RUN_NOOP_WHY_MAX];
     struct text text;
 
-    if (run->face->seed == 0) {
+    if (run->guest_run->seed == 0) {
         run_noop(run, line, RUN_NOOP_NO_SEEDS);
         return;
     }

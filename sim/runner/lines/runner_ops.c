@@ -243,7 +243,7 @@ static void tell_op(struct run *run, const struct guest_op *op, struct span resu
     struct text text;
     struct text values;
 
-    if (!run->face->telling) {
+    if (!run->guest_run->telling) {
         return;
     }
     text_init(&text, buffer, sizeof(buffer));
@@ -258,9 +258,9 @@ static void tell_op(struct run *run, const struct guest_op *op, struct span resu
     shown = (writes || op->label.len > 0) && !(op->routine && op->fate == GUEST_OP_OK);
     text_init(&values, value_room, sizeof(value_room));
     text_format(&values, "op=%llu fate=%d", (unsigned long long)op->tag, (int)op->fate);
-    guest_say_line(run->face, &(struct guest_line){shown ? GUEST_SAY_CLIENT : GUEST_SAY_DETAIL,
-                                                   op->process, RUN_CODE_OPERATION, values.at,
-                                                   span_make(text.at, text.len)});
+    guest_say_line(run->guest_run, &(struct guest_line){shown ? GUEST_SAY_CLIENT : GUEST_SAY_DETAIL,
+                                                        op->process, RUN_CODE_OPERATION, values.at,
+                                                        span_make(text.at, text.len)});
 }
 
 void guest_op_end(struct guest_run *run, uint64_t tag, enum guest_fate fate, struct span result)

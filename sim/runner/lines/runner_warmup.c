@@ -40,12 +40,13 @@ static void end_warmup(struct sim *sim, void *context, uint64_t argument)
     }
     run->warmup->waiting = false;
     run->origin_us = sim_now(sim);
-    guest_say_line(run->face, &(struct guest_line){
-                                  GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_WARMUP, NULL,
-                                  span_text(run->is_up ? "the service is up; the timed lines begin"
-                                                       : "the service is not up, but the warm-up "
-                                                         "is over; the timed lines begin")});
-    sim_schedule(sim, guest_end_us(run->face), end_run, run, 0);
+    guest_say_line(
+        run->guest_run,
+        &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_WARMUP, NULL,
+                             span_text(run->is_up ? "the service is up; the timed lines begin"
+                                                  : "the service is not up, but the warm-up "
+                                                    "is over; the timed lines begin")});
+    sim_schedule(sim, guest_end_us(run->guest_run), end_run, run, 0);
     run_twins_schedule(run);
     run_fuzz_start(run);
     run_chains_start(run);

@@ -59,10 +59,10 @@ static void run_init(struct run *run, const struct scenario *scenario)
 #undef X
     ENSURE(next == (char *)run + run_bytes());
     run->scenario = scenario;
-    /* A run whose world cannot be built needs a face too, for its warnings. */
+    /* A run whose world cannot be built needs a `guest_run` too, for its warnings. */
     run->layers.run = run;
     run->layers.at[0].all = &run->layers;
-    run->face = &run->layers.at[0].face;
+    run->guest_run = &run->layers.at[0].guest_run;
 }
 
 struct run *run_make(const struct scenario *scenario)
@@ -138,7 +138,7 @@ static void start_all(struct run *run)
 
     if (scenario->common_args[SCN_CLUSTER_START].number == 0) {
         for (uint32_t p = 0; p < run->server_count; p++) {
-            if (scenario->guest->waits == NULL || !scenario->guest->waits(run->face, p)) {
+            if (scenario->guest->waits == NULL || !scenario->guest->waits(run->guest_run, p)) {
                 start_one(run->sim, run, p);
             }
         }
@@ -178,7 +178,7 @@ static void play_out(void *context)
     }
     run_claim_flush(run);
     if (run->scenario->guest->finish != NULL && !run->failed) {
-        run->scenario->guest->finish(run->face);
+        run->scenario->guest->finish(run->guest_run);
     }
     if (run_finish_verdicts(run)) {
         run_find_idle(run);
@@ -194,10 +194,10 @@ static void play_to_end(struct run *run)
     uint64_t end_us;
 
     do {
-        end_us = guest_end_us(run->face);
+        end_us = guest_end_us(run->guest_run);
         sim_run(run->sim, end_us);
-    } while (sim_now(run->sim) == end_us && guest_end_us(run->face) > end_us && !run->interrupted &&
-             !run->ended_by_line);
+    } while (sim_now(run->sim) == end_us && guest_end_us(run->guest_run) > end_us &&
+             !run->interrupted && !run->ended_by_line);
 }
 
 void run_end_now(struct run *run)
@@ -210,7 +210,7 @@ void run_end_now(struct run *run)
 static void play_overtime(struct run *run)
 {
     while (run->scenario->run == NULL && !run->interrupted && !run->ended_by_line && !run->over &&
-           sim_now(run->sim) >= guest_end_us(run->face) &&
+           sim_now(run->sim) >= guest_end_us(run->guest_run) &&
            sim_now(run->sim) != run->options.limit_us &&
            run_open_deadline_us(run) > sim_now(run->sim)) {
         run->overtime_us = run_open_deadline_us(run);
@@ -360,7 +360,7 @@ static void report_lists(struct run *run, struct run_report *report)
     report->ops = (const struct guest_op *const *)run->ops;
     report->op_count = run->op_count;
     report->record = run_get_record(run);
-    report->reached = run->face->reached;
+    report->reached = run->guest_run->reached;
     run_evidence_report(run, report);
 }
 
@@ -386,7 +386,7 @@ void run_finish(struct run *run, struct run_report *report)
 {
     *report = (struct run_report){.seed = run->options.seed};
     play(run);
-    report->calm_us = run->failed ? 0 : guest_calm_us(run->face);
+    report->calm_us = run->failed ? 0 : guest_calm_us(run->guest_run);
     run_inspect_end(run, has_passed(run));
     run_claim_report(run, &report->claim);
     judge(run, report);
@@ -422,7 +422,7 @@ static void play_once(struct run *run, const struct run_options *options, bool r
     if (!run_begin(run, options, report)) {
         return;
     }
-    run->face->repeatable = repeatable;
+    run->guest_run->repeatable = repeatable;
     run_finish(run, report);
     run_close(run);
     if (run->hooks != NULL) {
@@ -478,7 +478,7 @@ void run_play(struct run *run, const struct run_options *options, struct run_rep
     uint32_t line;
 
     play_once(run, options, is_repeatable(options), report);
-    if (!run->face->repeat || run->interrupted) {
+    if (!run->guest_run->repeat || run->interrupted) {
         return;
     }
     first = *report;

@@ -31,13 +31,13 @@ void run_epilogue_play(struct run *run)
     }
     run->epilogue->running = true;
     while (!run->interrupted && !sim_get_finding(run->sim, &finding) &&
-           run->epilogue->step(run->face)) {
-        bool telling = run->face->telling;
+           run->epilogue->step(run->guest_run)) {
+        bool telling = run->guest_run->telling;
 
-        run->face->telling = false;
+        run->guest_run->telling = false;
         layers_share(&run->layers);
         sim_run(run->sim, sim_now(run->sim) + EPILOGUE_STEP_US);
-        run->face->telling = telling;
+        run->guest_run->telling = telling;
         layers_share(&run->layers);
     }
     run->options.record = recorded;
@@ -51,8 +51,8 @@ void run_epilogue_event(struct run *run, const struct sim_event *event)
         return;
     }
     if (event->at == SIM_AT_TRACE) {
-        guest->trace(run->face, event);
+        guest->trace(run->guest_run, event);
     } else if ((guest->tap_mask >> event->at & 1) != 0) {
-        (void)guest->tap(run->face, event);
+        (void)guest->tap(run->guest_run, event);
     }
 }

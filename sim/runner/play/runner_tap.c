@@ -102,15 +102,15 @@ static void process_event(struct run *run, const struct sim_event *event)
         return;
     }
     run_touch(run, p, event->now_us);
-    if (event->at == SIM_AT_HALT && event->effect != NULL && run->face->telling &&
+    if (event->at == SIM_AT_HALT && event->effect != NULL && run->guest_run->telling &&
         !sim_is_program(run->sim, p)) {
         text_init(&text, buffer, sizeof(buffer));
         text_str(&text, "halts: ");
         text_span(&text, event->effect->bytes);
         run_tell_fault(run, p, RUN_CODE_HALT, NULL, span_make(text.at, text.len));
     }
-    if (event->at == SIM_AT_CRASH && run->face->telling && sim_get_finding(run->sim, &finding) &&
-        finding.assertion && finding.process == p) {
+    if (event->at == SIM_AT_CRASH && run->guest_run->telling &&
+        sim_get_finding(run->sim, &finding) && finding.assertion && finding.process == p) {
         run_tell_fault(run, p, RUN_CODE_ASSERTION, NULL, span_text(finding.why));
     }
     if (sim_is_program(run->sim, p)) {
@@ -151,7 +151,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
     shown = run_twins_mask(run, event, &buffer);
     shown = run_shows(run, event) ? shown : NULL;
     if (shown == NULL && (event->at == SIM_AT_CRASH || event->at == SIM_AT_HALT)) {
-        guest_ops_lost(run->face, event->process,
+        guest_ops_lost(run->guest_run, event->process,
                        span_text("the process crashed")); /* for the guest */
     }
     if (event->at == SIM_AT_TRACE && guest->trace == NULL) {
@@ -160,7 +160,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
         if (shown != NULL) {
             ENSURE(event->effect != NULL);
             run_count_trace(run, event->effect->id);
-            guest->trace(run->face, shown);
+            guest->trace(run->guest_run, shown);
         }
         run_dirty(run);
     } else if (event->at == SIM_AT_SEND) {
@@ -180,7 +180,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
         if (event->at == SIM_AT_SEND || event->at == SIM_AT_RECEIVE) {
             run_count(run, EVIDENCE_OBSERVED);
         }
-        verdict = sim_stronger(verdict, guest->tap(run->face, shown));
+        verdict = sim_stronger(verdict, guest->tap(run->guest_run, shown));
     }
     return sim_stronger(verdict, run_traps_ask(run, event));
 }

@@ -51,7 +51,7 @@ static bool open_world(struct run *run)
 }
 
 /* Before `build`, since a guest may pass the rates on to its processes. */
-static bool set_up_buggify(struct run *run, struct guest_run *face)
+static bool set_up_buggify(struct run *run, struct guest_run *guest_run)
 {
     const struct guest *guest = run->scenario->guest;
     uint32_t *rates_ppm = run_get(run, (guest->buggify_site_count + 1) * sizeof(*rates_ppm));
@@ -62,21 +62,21 @@ static bool set_up_buggify(struct run *run, struct guest_run *face)
     for (uint32_t i = 0; i < guest->buggify_site_count; i++) {
         rates_ppm[i] = scenario_buggify_ppm(run->scenario, i);
     }
-    face->buggify_ppm = rates_ppm;
+    guest_run->buggify_ppm = rates_ppm;
     sim_set_buggify(run->sim, guest->buggify_sites, rates_ppm, guest->buggify_site_count);
     return true;
 }
 
-static bool set_up_face(struct run *run)
+static bool set_up_guest_run(struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     const struct guest *guest = scenario->guest;
     const struct run_where nowhere = {.self = SIM_NONE, .peer = SIM_NONE};
-    struct guest_run face;
+    struct guest_run guest_run;
 
     run_inspect_make(run);
     run->options_given = run_get(run, (guest->option_count + 1) * sizeof(*run->options_given));
-    face = (struct guest_run){
+    guest_run = (struct guest_run){
         .sim = run->sim,
         .mem = &run->bump.mem,
         .seed = run->options.seed,
@@ -89,14 +89,14 @@ static bool set_up_face(struct run *run)
         .options = run->options_given,
         .reached = guest->probe_count == 0
                        ? NULL
-                       : run_get(run, guest->probe_count * sizeof(*run->face->reached)),
+                       : run_get(run, guest->probe_count * sizeof(*run->guest_run->reached)),
     };
     if (run->failed) {
         return false;
     }
     run_values(run, guest->options, guest->option_count, scenario->cluster_args, &nowhere,
                run->options_given);
-    run->failed = !set_up_buggify(run, &face) || !layers_open(&run->layers, run, &face);
+    run->failed = !set_up_buggify(run, &guest_run) || !layers_open(&run->layers, run, &guest_run);
     for (uint32_t i = 0; !run->failed && i < run->layers.count; i++) {
         const struct run_hooks *hooks = run->layers.at[i].layer.hooks;
 
@@ -136,7 +136,7 @@ static bool build_servers(struct run *run)
 
     text_init(&why, buffer, sizeof(buffer));
     run->acting = run->scenario->cluster == NULL ? 0 : run->scenario->cluster->number;
-    err = run->scenario->guest->build(run->face, &why);
+    err = run->scenario->guest->build(run->guest_run, &why);
     run->acting = 0;
     if (err == ERR_OK && sim_count(run->sim) > GUEST_PROCESS_MAX) {
         text_str(&why, "a run has at most 256 servers and clients together");
@@ -181,7 +181,7 @@ static bool build_clients(struct run *run)
         run_values(run, guest->client_options, guest->client_option_count,
                    line->kind == SCN_CLIENT ? line->args : no_args, &nowhere, values);
         run->client_process[run->client_count++] = sim_count(run->sim);
-        err = guest->add_client(run->face, name, values, &why);
+        err = guest->add_client(run->guest_run, name, values, &why);
         if (err != ERR_OK) {
             run->refused = err == ERR_MEMORY ? NULL : line;
             return run_defect(run, name, buffer);
@@ -328,17 +328,17 @@ static void set_up_line(struct run *run, const struct scn_line *line)
         ENSURE(line->setup->param_count <= GUEST_PARAM_MAX);
         run_values(run, line->setup->params, line->setup->param_count, line->args, &nowhere,
                    values);
-        err =
-            line->setup->run(layers_face_of(&run->layers, LAYER_SETUPS,
-                                            (uint32_t)(line->setup - run->scenario->guest->setups)),
-                             &call);
+        err = line->setup->run(
+            layers_guest_run_of(&run->layers, LAYER_SETUPS,
+                                (uint32_t)(line->setup - run->scenario->guest->setups)),
+            &call);
         if (err != ERR_OK) {
             run_noop_error(run, line, err);
         }
         return;
     }
     if (line->from.count == 0) {
-        guest_servers(run->face, &set);
+        guest_servers(run->guest_run, &set);
         run_twins_add_to(run, &set);
     } else {
         run_resolve(run, &line->from, &nowhere, NULL, &set);
@@ -413,9 +413,9 @@ bool run_set_up(struct run *run)
     const struct scn_arg *date = &run->scenario->common_args[SCN_CLUSTER_DATE];
 
     run_obligations_make(run);
-    if (!open_world(run) || !set_up_face(run) || !set_up_trace_events(run) || !build_servers(run) ||
-        !build_clients(run) || !run_twins_build(run) || !set_up_processes(run) ||
-        !set_up_lines(run)) {
+    if (!open_world(run) || !set_up_guest_run(run) || !set_up_trace_events(run) ||
+        !build_servers(run) || !build_clients(run) || !run_twins_build(run) ||
+        !set_up_processes(run) || !set_up_lines(run)) {
         if (run->defect[0] == 0) {
             run_defect(run, "out of memory", "");
         }
@@ -445,7 +445,7 @@ bool run_set_up(struct run *run)
     run_obligations_begin(run);
     run_rounds_set_up(run);
     if (run->scenario->guest->begin != NULL) {
-        run->scenario->guest->begin(run->face);
+        run->scenario->guest->begin(run->guest_run);
     }
     return true;
 }
@@ -456,7 +456,7 @@ bool run_builds(struct run *run, struct scn_problem *problem)
     bool good;
 
     run_reset(run, &options);
-    good = open_world(run) && set_up_face(run) && build_servers(run) && build_clients(run) &&
+    good = open_world(run) && set_up_guest_run(run) && build_servers(run) && build_clients(run) &&
            run_twins_build(run);
     if (run->sim != NULL) {
         sim_close(run->sim);

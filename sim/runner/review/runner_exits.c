@@ -68,7 +68,7 @@ static bool is_damaged(const struct run *run, uint32_t process)
     }
     sim_get_disk(run->sim, process, &disk);
     return disk.lie || disk.eio || disk.full || disk.fail_sync ||
-           guest_set_count(&run->face->liars) > 0;
+           guest_set_count(&run->guest_run->liars) > 0;
 }
 
 static bool has_excuse(const struct run *run, uint32_t process)
@@ -108,7 +108,7 @@ void run_count_exit(struct run *run, uint32_t process, const struct effect *halt
                 "is down`): ",
                 run_process_name(run, process), run_process_name(run, process));
     text_quoted(&why, halt->bytes);
-    guest_warn(run->face, RUN_EXITED, span_make(why.at, why.len));
+    guest_warn(run->guest_run, RUN_EXITED, span_make(why.at, why.len));
 }
 
 void run_warn_died(struct run *run)
@@ -121,7 +121,7 @@ void run_warn_died(struct run *run)
 
         if (run->processes[p].death.len == 0 || !run->processes[p].down ||
             !run->processes[p].exited ||
-            (guest_has_watchdog(run->face) && sim_is_program(run->sim, p))) {
+            (guest_has_watchdog(run->guest_run) && sim_is_program(run->sim, p))) {
             continue;
         }
         text_init(&why, buffer, sizeof(buffer));
@@ -137,6 +137,6 @@ void run_warn_died(struct run *run)
                         name, name);
         }
         text_span(&why, run->processes[p].death);
-        guest_warn(run->face, RUN_EXITED, span_make(buffer, why.len));
+        guest_warn(run->guest_run, RUN_EXITED, span_make(buffer, why.len));
     }
 }

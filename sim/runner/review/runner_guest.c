@@ -37,10 +37,10 @@ void run_check_guest(struct run *run)
         check_progress(run);
     }
     if (guest->tap != NULL && !taps) {
-        guest_warn(run->face, "checks-idle",
+        guest_warn(run->guest_run, "checks-idle",
                    span_text("the guest's `tap` is never called, because its `tap_mask` is 0"));
     } else if (guest->check_count > 0 && !taps && guest->trace == NULL && guest->finish == NULL) {
-        guest_warn(run->face, "checks-idle",
+        guest_warn(run->guest_run, "checks-idle",
                    span_text("the guest declares checks, but has no `trace`, `tap` or `finish` "
                              "function that could evaluate them"));
     }
@@ -51,6 +51,6 @@ void run_check_guest(struct run *run)
                     "a datagram from %s to process number %u was lost, because the processes have "
                     "the numbers 0 to %u",
                     run_process_name(run, stray.from), stray.to, run->process_count - 1);
-        guest_warn(run->face, "no-such-process", span_make(why.at, why.len));
+        guest_warn(run->guest_run, "no-such-process", span_make(why.at, why.len));
     }
 }

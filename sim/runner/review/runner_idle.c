@@ -108,7 +108,7 @@ void run_find_idle(struct run *run)
         return;
     }
     if (evidence_all(run_evidence(run), EVIDENCE_STARTS) == 0) {
-        guest_warn(run->face, "nothing-ran", span_text("no server was ever started"));
+        guest_warn(run->guest_run, "nothing-ran", span_text("no server was ever started"));
     }
     run_everies_idle(run);
     run_traps_idle(run);

@@ -87,7 +87,7 @@ static uint32_t last_to_return(const struct run *run)
     uint64_t last_us = 0;
 
     for (uint32_t p = 0; p < run->server_count; p++) {
-        const struct guest_standing it = guest_get_standing(run->face, p);
+        const struct guest_standing it = guest_get_standing(run->guest_run, p);
 
         if (it.down || (it.cut_count > 0 && it.cut_count + 1u == run->server_count)) {
             continue;
@@ -160,10 +160,10 @@ static void tell_states(const struct run *run, const struct run_found *found,
 
     text_init(&text, story->states, sizeof(story->states));
     for (uint32_t p = 0; p < run->server_count && strcmp(found->check, "responsive") == 0; p++) {
-        const struct guest_standing standing = guest_get_standing(run->face, p);
+        const struct guest_standing standing = guest_get_standing(run->guest_run, p);
 
         text_format(&text, "%s%s (", p == 0 ? "" : ", ", run_process_name(run, p));
-        guest_put_standing(run->face, &standing, &text);
+        guest_put_standing(run->guest_run, &standing, &text);
         text_char(&text, ')');
     }
 }

@@ -223,7 +223,7 @@ static bool goes_unnoticed(struct trial *trial, const struct explore_points *poi
     return (fault->kind == EXPLORE_CUT || fault->kind == EXPLORE_FULL ||
             fault->kind == EXPLORE_EIO) &&
            run_go(trial->run, at_us, &finding) &&
-           sim_fingerprint(run_face(trial->run)->sim) == explore_fingerprint_at(points, at_us);
+           sim_fingerprint(guest_run_of(trial->run)->sim) == explore_fingerprint_at(points, at_us);
 }
 
 static void trial_finish(struct trial *trial, struct explore_tally *tally,

@@ -495,7 +495,7 @@ static void watch(struct lister *lister)
     size_t open_bytes;
     size_t bytes;
 
-    lister->sim = run_face(lister->run)->sim;
+    lister->sim = guest_run_of(lister->run)->sim;
     lister->processes = run_process_count(lister->run);
     open_bytes = lister->servers * groups_per_server(lister) * sizeof(uint32_t);
     bytes = open_bytes + (size_t)lister->processes * lister->processes * sizeof(uint32_t);

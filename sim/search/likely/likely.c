@@ -102,7 +102,7 @@ static bool list_times(struct likely *likely, uint64_t end_us)
     bool good = world_open(likely) && run_go(likely->run, 0, &finding) && add_time(likely, 0);
 
     if (good) {
-        sim = run_face(likely->run)->sim;
+        sim = guest_run_of(likely->run)->sim;
         while (good && end_us > 0 && sim_next(sim, end_us - 1)) {
             good = add_time(likely, sim_now(sim));
         }
@@ -147,7 +147,7 @@ struct likely_count likely_play(struct likely *likely, uint32_t moment, uint32_t
                                 uint32_t step)
 {
     struct likely_count count = {.broken = !go_to(likely, moment)};
-    struct sim *sim = count.broken ? NULL : run_face(likely->run)->sim;
+    struct sim *sim = count.broken ? NULL : guest_run_of(likely->run)->sim;
 
     ENSURE(step > 0);
     for (uint32_t copy = first; !count.broken && copy < likely->copies; copy += step) {
@@ -489,7 +489,7 @@ static void say_event(struct likely *likely, uint64_t at_us, struct text *text)
     options.tell = hear;
     options.context = &said;
     if (run_begin(likely->run, &options, &report)) {
-        sim_add_tap(run_face(likely->run)->sim, 1u << SIM_AT_RECEIVE | 1u << SIM_AT_SYNCED, see,
+        sim_add_tap(guest_run_of(likely->run)->sim, 1u << SIM_AT_RECEIVE | 1u << SIM_AT_SYNCED, see,
                     &said);
         run_finish(likely->run, &report);
         run_close(likely->run);
