@@ -1,5 +1,5 @@
 /* random_actions.h - the actions of an operator at random times, for both generators. Dense worlds
- * have episodes instead (series_actions.c). */
+ * have episodes instead (dense_actions.c). */
 #ifndef SIM_SEARCH_RANDOM_RANDOM_ACTIONS_H
 #define SIM_SEARCH_RANDOM_RANDOM_ACTIONS_H
 

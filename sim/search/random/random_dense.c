@@ -4,7 +4,7 @@
 
 #include "base/array.h"
 #include "sim/scenario/scenario.h"
-#include "sim/search/random/series.h"
+#include "sim/search/random/dense.h"
 
 #define FAILOVER_FIXED_MS  2000u
 #define FAILOVER_LEAST_MS  500u
@@ -244,144 +244,143 @@ bool random_may_rush(const struct world *world)
     return has_endless_workload(world) && may_add_writes(world);
 }
 
-static struct series series_of(struct world *world, const struct plan *plan)
+static struct dense dense_of(struct world *world, const struct plan *plan)
 {
     const bool own = random_base_replaces(world->ask->base, "workload");
 
-    return (struct series){.world = world,
-                           .failover_ms = plan->failover_ms,
-                           .write_ms =
-                               own ? OWN_WRITE_MS : 2 * plan->failover_ms / plan->operations + 1,
-                           .long_outage_ms = plan->long_outage_ms};
+    return (struct dense){.world = world,
+                          .failover_ms = plan->failover_ms,
+                          .write_ms =
+                              own ? OWN_WRITE_MS : 2 * plan->failover_ms / plan->operations + 1,
+                          .long_outage_ms = plan->long_outage_ms};
 }
 
-static void wait_until(struct series *series, uint64_t time_ms)
+static void wait_until(struct dense *dense, uint64_t time_ms)
 {
-    series_wait(series, time_ms > series->least_ms ? time_ms - series->least_ms : 0);
+    dense_wait(dense, time_ms > dense->least_ms ? time_ms - dense->least_ms : 0);
 }
 
 /* The upgrade begins in the first half, so that faults hit old, mixed and new versions. */
-static uint64_t upgraded_percent(struct series *series, const struct plan *plan)
+static uint64_t upgraded_percent(struct dense *dense, const struct plan *plan)
 {
-    struct draws *draws = &series->world->draws;
+    struct draws *draws = &dense->world->draws;
     uint64_t from_ms;
     uint64_t lasts_ms;
 
     random_part_enter(draws, PART_UPGRADE_PLAN);
     from_ms = draws_between(draws, 0, plan->length_ms / 2);
     lasts_ms = draws_between(draws, 0, plan->length_ms) + 1;
-    if (series->expected_ms >= from_ms + lasts_ms) {
+    if (dense->expected_ms >= from_ms + lasts_ms) {
         return 100;
     }
-    return series->expected_ms < from_ms ? 0 : 100 * (series->expected_ms - from_ms) / lasts_ms;
+    return dense->expected_ms < from_ms ? 0 : 100 * (dense->expected_ms - from_ms) / lasts_ms;
 }
 
 /* What the operator does before the nth episode. */
-static void put_operator(struct series *series, const struct plan *plan, uint32_t nth)
+static void put_operator(struct dense *dense, const struct plan *plan, uint32_t nth)
 {
-    struct world *world = series->world;
-    const uint64_t percent = random_has(world, BIT(UPGRADE)) ? upgraded_percent(series, plan) : 0;
+    struct world *world = dense->world;
+    const uint64_t percent = random_has(world, BIT(UPGRADE)) ? upgraded_percent(dense, plan) : 0;
 
     random_part_enter_variant(&world->draws, PART_OPERATOR, nth);
     for (uint64_t left = draws_between(&world->draws, nth == 0 ? 1 : 0, 2); left > 0; left--) {
-        series_put_operator_episode(series);
+        dense_put_operator_episode(dense);
     }
-    series_put_upgrades(series, percent);
+    dense_put_upgrades(dense, percent);
 }
 
-static void put_mixed_episodes(struct series *series, const struct plan *plan)
+static void put_mixed_episodes(struct dense *dense, const struct plan *plan)
 {
-    struct world *world = series->world;
+    struct world *world = dense->world;
     const bool strikes_clients = random_system(world) != NULL &&
                                  world->ask->traits.has_applications &&
                                  world->processes > world->servers;
 
-    for (uint32_t i = 0; i < EPISODES_MAX && series->expected_ms < plan->length_ms; i++) {
-        put_operator(series, plan, i);
+    for (uint32_t i = 0; i < EPISODES_MAX && dense->expected_ms < plan->length_ms; i++) {
+        put_operator(dense, plan, i);
         random_part_enter_variant(&world->draws, PART_EPISODES, i);
         if (strikes_clients) {
-            series_put_client_episode(series);
+            dense_put_client_episode(dense);
         }
         if (random_tests_locking(world->ask)) {
-            series_put_locking_episode(series);
+            dense_put_locking_episode(dense);
         } else {
-            series_put_episode(series);
+            dense_put_episode(dense);
         }
     }
 }
 
-static bool has_time(const struct series *series, const struct plan *plan)
+static bool has_time(const struct dense *dense, const struct plan *plan)
 {
-    return !has_run_line(series->world) || series->expected_ms < plan->length_ms;
+    return !has_run_line(dense->world) || dense->expected_ms < plan->length_ms;
 }
 
-static void put_only_operator(struct series *series, const struct plan *plan)
+static void put_only_operator(struct dense *dense, const struct plan *plan)
 {
-    for (uint32_t i = 0; i < OPERATOR_EPISODES && has_time(series, plan); i++) {
-        put_operator(series, plan, i);
+    for (uint32_t i = 0; i < OPERATOR_EPISODES && has_time(dense, plan); i++) {
+        put_operator(dense, plan, i);
     }
 }
 
-static void put_walk(struct series *series, const struct plan *plan)
+static void put_walk(struct dense *dense, const struct plan *plan)
 {
-    put_operator(series, plan, 0);
-    random_part_enter(&series->world->draws, PART_CALM);
-    series_begin_walk(series);
-    for (uint32_t i = 0; i < WALK_EPISODES && has_time(series, plan); i++) {
-        random_part_enter_variant(&series->world->draws, PART_EPISODES, i);
-        series_put_walk_episode(series);
+    put_operator(dense, plan, 0);
+    random_part_enter(&dense->world->draws, PART_CALM);
+    dense_begin_walk(dense);
+    for (uint32_t i = 0; i < WALK_EPISODES && has_time(dense, plan); i++) {
+        random_part_enter_variant(&dense->world->draws, PART_EPISODES, i);
+        dense_put_walk_episode(dense);
     }
-    series_end_walk(series);
+    dense_end_walk(dense);
 }
 
-static uint64_t pairs_of_seed(const struct series *series, uint64_t seed)
+static uint64_t pairs_of_seed(const struct dense *dense, uint64_t seed)
 {
     static const uint8_t counts[] = {
         [STYLE_FEW_PAIRS] = 4, [STYLE_MANY_PAIRS] = 24, [STYLE_WALK] = 10};
-    const enum dense_style style = random_style_of_seed(series->world->ask, seed);
+    const enum dense_style style = random_style_of_seed(dense->world->ask, seed);
 
-    return style == STYLE_WALK && series_can_walk(series) ? 0 : counts[style];
+    return style == STYLE_WALK && dense_can_walk(dense) ? 0 : counts[style];
 }
 
 /* Each seed continues in the list of pairs where the previous one has stopped. */
-static uint64_t first_pair(const struct series *series)
+static uint64_t first_pair(const struct dense *dense)
 {
-    const uint64_t seed = series->world->ask->seed;
+    const uint64_t seed = dense->world->ask->seed;
     uint64_t number = 0;
 
     for (uint64_t other = 0; other < STYLE_CYCLE; other++) {
-        number +=
-            pairs_of_seed(series, other) * (seed / STYLE_CYCLE + (other < seed % STYLE_CYCLE));
+        number += pairs_of_seed(dense, other) * (seed / STYLE_CYCLE + (other < seed % STYLE_CYCLE));
     }
     return number;
 }
 
 /* Afterwards, neither an election nor a restart repairs the last server that was hit. */
-static void put_pairs(struct series *series, const struct plan *plan)
+static void put_pairs(struct dense *dense, const struct plan *plan)
 {
-    struct world *world = series->world;
+    struct world *world = dense->world;
     const struct calibration *calibration = world->ask->calibration;
     const kind_set unusual = random_unusual_kinds();
-    const uint64_t count = pairs_of_seed(series, world->ask->seed);
-    const uint64_t first = first_pair(series);
+    const uint64_t count = pairs_of_seed(dense, world->ask->seed);
+    const uint64_t first = first_pair(dense);
 
-    put_operator(series, plan, 0);
-    for (uint32_t i = 0; i < count && (i == 0 || has_time(series, plan)); i++) {
+    put_operator(dense, plan, 0);
+    for (uint32_t i = 0; i < count && (i == 0 || has_time(dense, plan)); i++) {
         random_part_enter_variant(&world->draws, PART_EPISODES, i);
-        series_put_aimed_episode(series, pairs_at(calibration, ~unusual, first + i));
+        dense_put_aimed_episode(dense, pairs_at(calibration, ~unusual, first + i));
     }
     /* These come last, since they may end every world of a system that excludes them. */
     for (uint32_t i = 0;
          i < UNUSUAL_PAIRS && i < pairs_count(calibration, world->kinds & unusual) &&
-         has_time(series, plan);
+         has_time(dense, plan);
          i++) {
         random_part_enter_variant(&world->draws, PART_EPISODES, count + i);
-        series_put_aimed_episode(
-            series, pairs_at(calibration, unusual, draws_below(&world->draws, UINT32_MAX)));
+        dense_put_aimed_episode(
+            dense, pairs_at(calibration, unusual, draws_below(&world->draws, UINT32_MAX)));
     }
     random_part_enter(&world->draws, PART_CALM);
-    series_wait(series, 2 * series_draw_outage(series));
-    series_put_same_leader(series, true);
+    dense_wait(dense, 2 * dense_draw_outage(dense));
+    dense_put_same_leader(dense, true);
 }
 
 /* The episodes follow the faults of the user's `fuzz` line, which their repairs would cut short. */
@@ -391,48 +390,48 @@ void random_write_episodes(struct world *world)
     const uint64_t from_ms = random_has_own_faults(world->ask) ? world->calm_ms : 0;
     const bool locking = random_tests_locking(world->ask);
     const bool timed = has_run_line(world) || random_base_acts_early(world->ask->base);
-    struct series series = series_of(world, &plan);
+    struct dense dense = dense_of(world, &plan);
 
     if (!has_endless_workload(world) || (measured_ms(world) == 0 && world->servers > 1)) {
-        series.write_ms = 0;
+        dense.write_ms = 0;
     }
-    series.in_round = locking;
-    series.has_workload = has_endless_workload(world);
-    series.may_rush = random_may_rush(world);
-    series.may_linger =
+    dense.in_round = locking;
+    dense.has_workload = has_endless_workload(world);
+    dense.may_rush = random_may_rush(world);
+    dense.may_linger =
         !has_run_line(world) && plan.operations * 1000 <= LINGER_RATE_MAX * plan.failover_ms;
-    series.least_ms = series.most_ms = from_ms;
+    dense.least_ms = dense.most_ms = from_ms;
     if (locking) {
-        series_put_faulty_nodes(world);
+        dense_put_faulty_nodes(world);
     }
     (void)random_put_if(world, 0, "at #ms", &from_ms);
-    series.open = true;
+    dense.open = true;
     if (world->style == STYLE_OPERATOR) {
-        put_only_operator(&series, &plan);
-    } else if (world->style == STYLE_WALK && series_can_walk(&series)) {
-        put_walk(&series, &plan);
+        put_only_operator(&dense, &plan);
+    } else if (world->style == STYLE_WALK && dense_can_walk(&dense)) {
+        put_walk(&dense, &plan);
     } else if (world->style != STYLE_MIXED &&
                pairs_count(world->ask->calibration, ~random_unusual_kinds()) > 0) {
-        put_pairs(&series, &plan);
+        put_pairs(&dense, &plan);
     } else {
-        put_mixed_episodes(&series, &plan);
+        put_mixed_episodes(&dense, &plan);
     }
     if (random_has(world, BIT(UPGRADE))) {
-        series_put_upgrades(&series, 100);
+        dense_put_upgrades(&dense, 100);
     }
     if (random_system(world) != NULL && random_system(world)->workload != NULL) {
-        random_write_system_workload(world, series.expected_ms);
-        random_await(world, series.expected_ms);
+        random_write_system_workload(world, dense.expected_ms);
+        random_await(world, dense.expected_ms);
     }
     world->out = &world->text.sections[WORLD_REPAIRS];
-    wait_until(&series, timed ? world->calm_ms : 0);
-    series_begin_action(&series);
+    wait_until(&dense, timed ? world->calm_ms : 0);
+    dense_begin_action(&dense);
     random_put_repairs(world);
-    random_await(world, series.least_ms + SETTLE_MS);
-    wait_until(&series, world->arrived_ms);
-    series_begin_action(&series);
+    random_await(world, dense.least_ms + SETTLE_MS);
+    wait_until(&dense, world->arrived_ms);
+    dense_begin_action(&dense);
     random_put_restarts(world);
-    world->calm_ms = series.most_ms;
+    world->calm_ms = dense.most_ms;
 }
 
 /* ---- the ending ---- */
@@ -441,14 +440,14 @@ void random_write_episodes(struct world *world)
 void random_write_survival(struct world *world)
 {
     const struct plan plan = plan_of(world);
-    struct series series = series_of(world, &plan);
+    struct dense dense = dense_of(world, &plan);
 
     if (world->survives > 0 && !random_tests_locking(world->ask) && has_endless_workload(world) &&
         random_has(world, BIT(CRASH) | BIT(CUT))) {
         random_part_enter(&world->draws, PART_SURVIVAL);
-        series_put_survival(&series);
-        series_end_line(&series);
-        world->deadlines_ms += series.most_ms;
+        dense_put_survival(&dense);
+        dense_end_line(&dense);
+        world->deadlines_ms += dense.most_ms;
     }
 }
 

@@ -1,6 +1,6 @@
-/* series_clients.c - the episode that hits the applications of a system, instead of its servers. */
+/* dense_clients.c - the episode that hits the applications of a system, instead of its servers. */
 #include "base/array.h"
-#include "sim/search/random/series.h"
+#include "sim/search/random/dense.h"
 
 #define LONG_LEAST_MS 8000u /* outages in this range outlast a usual session timeout */
 #define LONG_MOST_MS  45000u
@@ -20,39 +20,39 @@ static const struct random_row at_any_time[] = {
 
 /* No program can write a file and print that it has done so in one step. A crash between the two
  * would fail every condition on its output, so the last row is only for messages. */
-static void put_short_strike(struct series *series)
+static void put_short_strike(struct dense *dense)
 {
-    struct world *world = series->world;
-    const bool may_crash = series_await_client_event(series) == EVENT_MESSAGE;
+    struct world *world = dense->world;
+    const bool may_crash = dense_await_client_event(dense) == EVENT_MESSAGE;
     const struct random_row *row =
         random_choose_row(world, at_events, ARRAY_COUNT(at_events) - (may_crash ? 0 : 1));
     const uint64_t for_ms = draws_spread(&world->draws, 50, LONG_LEAST_MS);
 
-    (void)series_put_row(series, row, for_ms);
-    series_wait(series, draws_spread(&world->draws, 10, 1000));
+    (void)dense_put_row(dense, row, for_ms);
+    dense_wait(dense, draws_spread(&world->draws, 10, 1000));
 }
 
 /* Another client can take over, and this one then returns with its old beliefs. */
-static void put_long_strike(struct series *series)
+static void put_long_strike(struct dense *dense)
 {
-    struct world *world = series->world;
+    struct world *world = dense->world;
     const char *holder = world->ask->request->system.holder;
     const struct random_row *row = random_choose_row(world, at_any_time, ARRAY_COUNT(at_any_time));
     const uint64_t for_ms = draws_between(&world->draws, LONG_LEAST_MS, LONG_MOST_MS);
 
-    series_wait(series, series_draw_moment(series));
-    series_focus_on_client(series);
-    if (holder != NULL && !series_one_in(series, 4)) {
+    dense_wait(dense, dense_draw_moment(dense));
+    dense_focus_on_client(dense);
+    if (holder != NULL && !dense_one_in(dense, 4)) {
         world->focus = span_text(holder);
     }
-    (void)series_put_row(series, row, for_ms);
-    series_wait(series, draws_between(&world->draws, for_ms / 2, for_ms));
+    (void)dense_put_row(dense, row, for_ms);
+    dense_wait(dense, draws_between(&world->draws, for_ms / 2, for_ms));
 }
 
-void series_put_client_episode(struct series *series)
+void dense_put_client_episode(struct dense *dense)
 {
-    for (uint64_t left = draws_between(&series->world->draws, 2, 8); left > 0; left--) {
-        put_short_strike(series);
+    for (uint64_t left = draws_between(&dense->world->draws, 2, 8); left > 0; left--) {
+        put_short_strike(dense);
     }
-    put_long_strike(series);
+    put_long_strike(dense);
 }

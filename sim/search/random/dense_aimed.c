@@ -1,5 +1,5 @@
-/* series_aimed.c - the episode that provokes one kind of event, and injects one fault at it. */
-#include "sim/search/random/series.h"
+/* dense_aimed.c - the episode that provokes one kind of event, and injects one fault at it. */
+#include "sim/search/random/dense.h"
 #include "sim/service.h"
 
 #define KEYS_MOST   31u /* of a generated workload */
@@ -27,54 +27,53 @@ static struct trigger choose_sighting(const struct event_kind *kind, enum event_
 }
 
 /* The same kind of outage as in the calibration run that has shown the event. */
-static struct outage begin_outage(struct series *series, const struct event_sighting *seen,
+static struct outage begin_outage(struct dense *dense, const struct event_sighting *seen,
                                   bool of_leader)
 {
     static const struct random_row crash = {BIT(CRASH), "crash <focus><power>"};
     static const struct random_row cut = {BIT(CUT), "isolate <focus>"};
     static const struct random_row pause = {BIT(PAUSE), "pause <focus>"};
-    struct world *world = series->world;
+    struct world *world = dense->world;
     const struct random_row *unreachable = random_has(world, BIT(CUT)) ? &cut : &pause;
 
     world->focus = of_leader && world->leader.len > 0
                        ? span_text("leader")
                        : random_node(world, draws_below(&world->draws, random_node_count(world)));
-    series_wait(series, 0);
-    return (struct outage){series_put_row(series, seen->after_crash ? &crash : unreachable, 0),
-                           series->expected_ms};
+    dense_wait(dense, 0);
+    return (struct outage){dense_put_row(dense, seen->after_crash ? &crash : unreachable, 0),
+                           dense->expected_ms};
 }
 
-static void provoke_return(struct series *series, const struct event_sighting *seen)
+static void provoke_return(struct dense *dense, const struct event_sighting *seen)
 {
-    const bool brief =
-        series->world->servers == 1 ||
-        (seen->after_crash && seen->first_ms < EARLY_MS && !series_one_in(series, 3));
-    const struct outage outage = begin_outage(series, seen, !brief);
+    const bool brief = dense->world->servers == 1 ||
+                       (seen->after_crash && seen->first_ms < EARLY_MS && !dense_one_in(dense, 3));
+    const struct outage outage = begin_outage(dense, seen, !brief);
 
     if (!brief) {
-        series_await_progress(series, 1, false);
-        series_rush(series, CALIBRATION_MISSED);
+        dense_await_progress(dense, 1, false);
+        dense_rush(dense, CALIBRATION_MISSED);
     }
-    series_wait(series, brief ? BRIEF_MS : series->failover_ms / 2);
-    series_end_outage(series, outage, span_text("all"));
+    dense_wait(dense, brief ? BRIEF_MS : dense->failover_ms / 2);
+    dense_end_outage(dense, outage, span_text("all"));
 }
 
 /* Returns the outage that lasts during the event. */
-static struct outage provoke(struct series *series, const struct event_sighting *seen,
+static struct outage provoke(struct dense *dense, const struct event_sighting *seen,
                              enum event_phase phase)
 {
     struct outage outage = {0};
 
     if (phase == PHASE_FAILOVER) {
-        outage = begin_outage(series, seen, true);
-        if (seen->first_ms > series->failover_ms) {
-            series_rush(series, CALIBRATION_MISSED);
+        outage = begin_outage(dense, seen, true);
+        if (seen->first_ms > dense->failover_ms) {
+            dense_rush(dense, CALIBRATION_MISSED);
         }
-    } else if (phase != PHASE_STEADY && series->world->servers == 1 &&
+    } else if (phase != PHASE_STEADY && dense->world->servers == 1 &&
                seen->first_ms >= CALIBRATION_RUSH_MS) {
-        series_rush(series, CALIBRATION_RUSH);
+        dense_rush(dense, CALIBRATION_RUSH);
     } else if (phase != PHASE_STEADY) {
-        provoke_return(series, seen);
+        provoke_return(dense, seen);
     }
     return outage;
 }
@@ -94,84 +93,84 @@ static bool ever_syncs(const struct calibration *calibration)
 /* A change is most at risk while the program waits for its sync, since all the writes that belong
  * to it are unsynced then. The program has got there by the next line. Returns the duration of the
  * fault. */
-static uint64_t inject(struct series *series, struct pair pair)
+static uint64_t inject(struct dense *dense, struct pair pair)
 {
     const bool power = pair.fault == PAIR_POWER;
     const bool needs_timeout =
         pair.fault == PAIR_CUT || pair.fault == PAIR_PAUSE || pair.fault == PAIR_STUCK;
     const uint64_t for_ms =
-        needs_timeout ? series_draw_outage(series) : draws_spread(&series->world->draws, 8, 255);
+        needs_timeout ? dense_draw_outage(dense) : draws_spread(&dense->world->draws, 8, 255);
 
     if (power && pair.event->class == EVENT_FILE && (pair.event->traits & EVENT_SYNCS) == 0 &&
-        ever_syncs(series->world->ask->calibration) && series_one_in(series, 2)) {
-        series_wait(series, 0);
+        ever_syncs(dense->world->ask->calibration) && dense_one_in(dense, 2)) {
+        dense_wait(dense, 0);
     }
     if (pair.fault == PAIR_SHORT) {
-        series_put_action(series, "full <focus> short for #ms", for_ms);
+        dense_put_action(dense, "full <focus> short for #ms", for_ms);
     } else {
-        (void)series_put_fault(series, USE_PAIRED,
-                               kind_set_of(pair_fault_kind(pair.fault)) | (power ? BIT(TEAR) : 0),
-                               for_ms);
+        (void)dense_put_fault(dense, USE_PAIRED,
+                              kind_set_of(pair_fault_kind(pair.fault)) | (power ? BIT(TEAR) : 0),
+                              for_ms);
     }
     return for_ms;
 }
 
-static void trickle(struct series *series, const char *words, uint64_t count)
+static void trickle(struct dense *dense, const char *words, uint64_t count)
 {
-    series_wait(series, 0);
-    series_put_action(series, words, count);
+    dense_wait(dense, 0);
+    dense_put_action(dense, words, count);
 }
 
 /* A server that has mishandled an error still has the right data in memory, and later writes and
  * snapshots repair its files. So it must recover from those files soon. */
-static void restart(struct series *series)
+static void restart(struct dense *dense)
 {
-    series_wait(series, 0);
-    (void)series_put_fault(series, USE_PAIRED, KINDS_CRASH, BRIEF_MS);
-    series_wait(series, BRIEF_MS);
+    dense_wait(dense, 0);
+    (void)dense_put_fault(dense, USE_PAIRED, KINDS_CRASH, BRIEF_MS);
+    dense_wait(dense, BRIEF_MS);
 }
 
 /* No other server hides what a single one has lost, so a client reads everything. */
-static void examine_single_server(struct series *series)
+static void examine_single_server(struct dense *dense)
 {
-    trickle(series, "trickle writes=#", 1);
-    series_await_trickle(series);
-    restart(series);
-    trickle(series, "trickle reads=#",
-            series->world->guest->service->kind == SERVICE_KV ? KEYS_MOST : 1);
-    series_await_trickle(series);
-    series_rush(series, 1);
+    trickle(dense, "trickle writes=#", 1);
+    dense_await_trickle(dense);
+    restart(dense);
+    trickle(dense, "trickle reads=#",
+            dense->world->guest->service->kind == SERVICE_KV ? KEYS_MOST : 1);
+    dense_await_trickle(dense);
+    dense_rush(dense, 1);
 }
 
-static void put_attempt(struct series *series, struct pair pair, const struct trigger *trigger,
+static void put_attempt(struct dense *dense, struct pair pair, const struct trigger *trigger,
                         enum event_phase phase)
 {
     const bool is_error = trigger->at_call && pair.fault != PAIR_STUCK;
-    const bool examines = is_error && series->world->servers == 1 && series_can_trickle(series);
-    struct outage outage = provoke(series, &pair.event->seen[phase][trigger->actor], phase);
+    const bool examines = is_error && dense->world->servers == 1 && dense_can_trickle(dense);
+    struct outage outage = provoke(dense, &pair.event->seen[phase][trigger->actor], phase);
     uint64_t for_ms;
 
-    series->world->focus = span_text("Hit");
-    series_await_trigger(series, "all as <focus> ", trigger, phase);
-    for_ms = inject(series, pair);
+    dense->world->focus = span_text("Hit");
+    dense_await_trigger(dense, "all as <focus> ", trigger, phase);
+    for_ms = inject(dense, pair);
     if (examines) {
-        trickle(series, "trickle", 0);
+        trickle(dense, "trickle", 0);
     }
-    series_wait(series, for_ms);
+    dense_wait(dense, for_ms);
     outage.kinds |= is_error ? BIT(CRASH) : 0; /* it may have exited */
-    series_end_outage(series, outage, span_text("all"));
+    dense_end_outage(dense, outage, span_text("all"));
     if (examines) {
-        examine_single_server(series);
-    } else if (is_error && series_one_in(series, 2)) {
-        series_await_progress(series, 2, false);
-        restart(series);
+        examine_single_server(dense);
+    } else if (is_error && dense_one_in(dense, 2)) {
+        dense_await_progress(dense, 2, false);
+        restart(dense);
     }
-    series_await_progress(series, 2, false);
+    dense_await_progress(dense, 2, false);
 }
 
 /* The first calls of a burst mostly come from different lines of code, for example for a header and
  * its data. A single server restarts so cheaply that each of them gets its error. */
-void series_put_aimed_episode(struct series *series, struct pair pair)
+void dense_put_aimed_episode(struct dense *dense, struct pair pair)
 {
     enum event_phase phase;
     struct trigger trigger = choose_sighting(pair.event, &phase);
@@ -181,10 +180,10 @@ void series_put_aimed_episode(struct series *series, struct pair pair)
         return;
     }
     trigger.at_call = kind_set_has(KINDS_DISK, pair_fault_kind(pair.fault));
-    put_attempt(series, pair, &trigger, phase);
-    if (pair.fault == PAIR_EIO && series->world->servers == 1 && seen->count >= 2 * seen->bursts) {
+    put_attempt(dense, pair, &trigger, phase);
+    if (pair.fault == PAIR_EIO && dense->world->servers == 1 && seen->count >= 2 * seen->bursts) {
         while (++trigger.nth <= FIRST_CALLS && trigger.nth <= seen->count / seen->bursts) {
-            put_attempt(series, pair, &trigger, phase);
+            put_attempt(dense, pair, &trigger, phase);
         }
     }
 }

@@ -1,11 +1,11 @@
-/* series_locking.c - the episodes that test whether a BFT protocol carries a decision from one
+/* dense_locking.c - the episodes that test whether a BFT protocol carries a decision from one
  * round to the next.
  *
  * A bare quorum, the insiders, works until its first honest member decides. At that instant, no
  * other one has. That server is cut off, and the remaining insiders form a new quorum with the
  * outsiders, which have seen nothing. The faulty nodes take part in both, through a twin or after
  * amnesia. So only the memory of the remaining honest insiders prevents a fork. */
-#include "sim/search/random/series.h"
+#include "sim/search/random/dense.h"
 
 #include "base/array.h"
 #include "sim/search/random/random_twins.h"
@@ -14,7 +14,7 @@
 #define PATIENCE 4u /* the most failovers that a line waits for a decision */
 
 struct episode {
-    struct series *series;
+    struct dense *dense;
     struct world *world;
     uint64_t honest, twins; /* nodes, as bits */
     uint32_t quorum;
@@ -33,7 +33,7 @@ static uint64_t faulty_servers(const struct world *world)
 }
 
 /* `restore` alone would not make a node Byzantine, so it also forgets once at its start. */
-void series_put_faulty_nodes(struct world *world)
+void dense_put_faulty_nodes(struct world *world)
 {
     random_put_twins(world, random_has(world, BIT(TWIN)) ? faulty_servers(world) : 0);
     if (random_has(world, BIT(AMNESIA))) {
@@ -80,7 +80,7 @@ static void put_first(void *context)
 {
     const struct episode *episode = context;
 
-    (void)random_put_if(episode->world, 0, "First#", NUMBERS(episode->series->victims));
+    (void)random_put_if(episode->world, 0, "First#", NUMBERS(episode->dense->victims));
 }
 
 /* The first decider, and the copies that have helped it. */
@@ -121,21 +121,21 @@ static void put_action(struct episode *episode, kind_set kinds, const char *word
                        const uint64_t *numbers)
 {
     if ((episode->world->kinds & kinds) == kinds) {
-        series_begin_action(episode->series);
+        dense_begin_action(episode->dense);
         put_words(episode, words, numbers);
     }
 }
 
 static void await_decision(struct episode *episode, const char *words)
 {
-    struct series *series = episode->series;
-    const uint64_t limit_ms = PATIENCE * series->failover_ms;
+    struct dense *dense = episode->dense;
+    const uint64_t limit_ms = PATIENCE * dense->failover_ms;
 
-    series_end_line(series);
+    dense_end_line(dense);
     (void)random_put_if(episode->world, 0, "within #ms await decided ", &limit_ms);
     put_words(episode, words, NULL);
-    series->expected_ms += series->failover_ms;
-    series->most_ms += limit_ms;
+    dense->expected_ms += dense->failover_ms;
+    dense->most_ms += limit_ms;
 }
 
 /* A reset discards the data that a cut has held back. Otherwise that arrives late. If the twins
@@ -144,7 +144,7 @@ static void put_resets(struct episode *episode, const char *words)
 {
     const bool needed = episode->twins != 0 && !episode->world->twins_apart;
 
-    if (!series_one_in(episode->series, needed ? 8 : 2)) {
+    if (!dense_one_in(episode->dense, needed ? 8 : 2)) {
         put_action(episode, BIT(BREAK), words, NULL);
     }
 }
@@ -156,7 +156,7 @@ static void choose_insiders(struct episode *episode, uint32_t size)
 {
     struct world *world = episode->world;
     const uint32_t voters = size > world->faulty_count ? size - world->faulty_count : 1;
-    const bool second = series_one_in(episode->series, 2) && random_has(world, BIT(TWIN));
+    const bool second = dense_one_in(episode->dense, 2) && random_has(world, BIT(TWIN));
 
     episode->voters.first = random_some_of(world, episode->honest, voters);
     episode->helpers = second ? (struct twins_side){0, episode->twins}
@@ -176,10 +176,10 @@ static void await_step_of_voter(struct episode *episode)
     struct world *world = episode->world;
 
     world->focus = world->names[__builtin_ctzll(random_some_of(world, episode->voters.first, 1))];
-    if (series_one_in(episode->series, 2)) {
-        series_await_own_message(episode->series);
+    if (dense_one_in(episode->dense, 2)) {
+        dense_await_own_message(episode->dense);
     } else {
-        series_await_own_event(episode->series, PHASE_STEADY);
+        dense_await_own_event(episode->dense, PHASE_STEADY);
     }
 }
 
@@ -193,19 +193,19 @@ static void stagger_votes(struct episode *episode)
         {BIT(HOLD), "hold all -> <focus> for #ms"},
         {BIT(HOLD), "hold <focus> -> all for #ms"},
     };
-    struct series *series = episode->series;
+    struct dense *dense = episode->dense;
     struct world *world = episode->world;
-    const uint64_t delay_ms = series->failover_ms / draws_between(&world->draws, 100, 400) + 1;
+    const uint64_t delay_ms = dense->failover_ms / draws_between(&world->draws, 100, 400) + 1;
 
     put_action(episode, BIT(SLOW_LINK), "delay all <-> all #ms..#ms",
                NUMBERS(delay_ms, 4 * delay_ms));
-    if (series_one_in(series, 3)) {
+    if (dense_one_in(dense, 3)) {
         const struct random_row *row = random_choose_row(world, one_way, ARRAY_COUNT(one_way));
-        const uint64_t for_ms = series_draw_moment(series);
+        const uint64_t for_ms = dense_draw_moment(dense);
 
         await_step_of_voter(episode);
         if ((row->kinds & ~world->kinds) == 0) {
-            series_put_action(series, row->words, for_ms);
+            dense_put_action(dense, row->words, for_ms);
         }
     }
 }
@@ -217,7 +217,7 @@ static void put_abandoned_round(struct episode *episode)
     separate_insiders(episode);
     await_step_of_voter(episode);
     put_action(episode, 0, "cut all -> <voters>", NULL);
-    series_wait(episode->series, series_draw_outage(episode->series));
+    dense_wait(episode->dense, dense_draw_outage(episode->dense));
     put_action(episode, 0, "heal all <-> all", NULL);
     put_resets(episode, "break all <-> all");
 }
@@ -228,7 +228,7 @@ static void put_abandoned_round(struct episode *episode)
 static void restart_voters(struct episode *episode)
 {
     const uint64_t for_ms = draws_spread(&episode->world->draws, 2, 127);
-    const bool power = series_one_in(episode->series, 2) && random_has(episode->world, BIT(POWER));
+    const bool power = dense_one_in(episode->dense, 2) && random_has(episode->world, BIT(POWER));
 
     put_action(episode, BIT(CRASH),
                power ? "crash <voters> power for #ms" : "crash <voters> for #ms", &for_ms);
@@ -249,9 +249,9 @@ static void put_second_quorum(struct episode *episode, bool forgets)
  * complete. */
 static void put_lone_decision(struct episode *episode)
 {
-    struct series *series = episode->series;
+    struct dense *dense = episode->dense;
     const bool forgets = (episode->world->drawn & BIT(AMNESIA)) != 0 &&
-                         (episode->twins == 0 || series_one_in(series, 2));
+                         (episode->twins == 0 || dense_one_in(dense, 2));
     const uint64_t restart = draws_below(&episode->world->draws, 8);
 
     choose_insiders(episode, episode->quorum);
@@ -260,15 +260,15 @@ static void put_lone_decision(struct episode *episode)
         put_action(episode, BIT(AMNESIA), "backup <helpers>", NULL);
     }
     stagger_votes(episode);
-    series->victims++;
-    await_decision(episode, series_one_in(series, 6) ? "<voters> servers=1 keys=2 as <first>"
-                                                     : "<voters> servers=1 as <first>");
+    dense->victims++;
+    await_decision(episode, dense_one_in(dense, 6) ? "<voters> servers=1 keys=2 as <first>"
+                                                   : "<voters> servers=1 as <first>");
     if (restart < 2) {
         restart_voters(episode);
     }
-    if (!series_one_in(series, 4)) {
+    if (!dense_one_in(dense, 4)) {
         put_action(episode, 0, "cut all -> <insiders>", NULL);
-        series_wait(series, series_draw_outage(series));
+        dense_wait(dense, dense_draw_outage(dense));
     }
     put_second_quorum(episode, forgets);
     if (restart == 2) {
@@ -284,18 +284,18 @@ static void put_lone_decision(struct episode *episode)
 static void put_near_quorum(struct episode *episode)
 {
     choose_insiders(episode, episode->quorum - 1);
-    if (series_one_in(episode->series, 3) && random_has(episode->world, BIT(TWIN))) {
+    if (dense_one_in(episode->dense, 3) && random_has(episode->world, BIT(TWIN))) {
         episode->helpers = (struct twins_side){episode->twins, episode->twins};
     }
     separate_insiders(episode);
-    series_wait(episode->series, 2 * series_draw_outage(episode->series));
+    dense_wait(episode->dense, 2 * dense_draw_outage(episode->dense));
 }
 
-void series_put_locking_episode(struct series *series)
+void dense_put_locking_episode(struct dense *dense)
 {
-    struct world *world = series->world;
-    const uint64_t began_ms = series->most_ms;
-    struct episode episode = {.series = series,
+    struct world *world = dense->world;
+    const uint64_t began_ms = dense->most_ms;
+    struct episode episode = {.dense = dense,
                               .world = world,
                               .honest = random_group_of(world, random_node(world, 0)) &
                                         ~faulty_servers(world),
@@ -303,24 +303,24 @@ void series_put_locking_episode(struct series *series)
                               .quorum = (random_node_count(world) + world->tolerated) / 2 + 1};
 
     if (episode.honest == 0) {
-        series_wait(series, series->failover_ms);
+        dense_wait(dense, dense->failover_ms);
         return;
     }
     await_decision(&episode, "<honest>");
-    series_wait(series, series_one_in(series, 4) ? series_draw_moment(series) : 0);
-    if (series_one_in(series, 5)) {
+    dense_wait(dense, dense_one_in(dense, 4) ? dense_draw_moment(dense) : 0);
+    if (dense_one_in(dense, 5)) {
         put_abandoned_round(&episode);
     }
-    if (series_one_in(series, 5)) {
+    if (dense_one_in(dense, 5)) {
         put_near_quorum(&episode);
     } else {
         put_lone_decision(&episode);
     }
-    series_wait(series, 0);
+    dense_wait(dense, 0);
     put_action(&episode, 0, "heal all <-> all", NULL);
     if (random_has(world, BIT(BREAK))) { /* TCP would wait for as long again as the cuts lasted */
         put_action(&episode, 0, "break all <-> all", NULL);
     } else {
-        random_await_retransmission(world, series->least_ms, series->most_ms - began_ms);
+        random_await_retransmission(world, dense->least_ms, dense->most_ms - began_ms);
     }
 }
