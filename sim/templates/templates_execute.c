@@ -6,7 +6,7 @@
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_checks.h"
 #include "sim/runner/evidence/runner_evidence.h"
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 
 bool templates_can_reach(const struct run *run, const struct offer *offer)
 {

@@ -12,7 +12,7 @@
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_checks.h"
 #include "sim/runner/evidence/runner_warn.h"
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 #include "sim/runner/lines/runner_chain.h"
 #include "sim/world/program.h"
 

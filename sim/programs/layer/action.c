@@ -3,7 +3,7 @@
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/runner/evidence/runner_warn.h"
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 #include "sim/runner/faults/runner_hit.h"
 #include "sim/runner/faults/runner_log.h"
 #include "sim/runner/lines/runner_ops.h"

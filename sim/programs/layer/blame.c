@@ -371,7 +371,7 @@ static bool tell_date(const struct run *run, struct run_story *story)
 {
     const struct run_output *output = output_of(run);
     const struct scn_arg *date = &run->scenario->common_args[SCN_CLUSTER_DATE];
-    const uint32_t count = story->fault_count == 0 ? output->count : output->calm_count;
+    const uint32_t count = story->fault_count == 0 ? output->count : output->count_before_faults;
     struct text text;
 
     for (uint32_t i = 0; i < count; i++) {

@@ -8,7 +8,7 @@
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_checks.h"
 #include "sim/runner/evidence/runner_evidence.h"
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 #include "sim/runner/faults/runner_hit.h"
 #include "sim/runner/review/runner_exits.h"
 

@@ -121,7 +121,7 @@ static void life(struct run *run, const struct sim_event *event)
 
 static void first_fault(struct run *run)
 {
-    output_of(run)->calm_count = output_of(run)->count;
+    output_of(run)->count_before_faults = output_of(run)->count;
     run_note_ports(run);
 }
 

@@ -8,7 +8,7 @@
 #include "sim/programs/layer/exits.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_warn.h"
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 #include "sim/runner/faults/runner_hit.h"
 
 #define RETRY_US   1000000u

@@ -59,7 +59,7 @@ struct run_output {
     struct assertions *assertions; /* NULL until a program writes one */
     bool is_set_up;                /* a program has reported that the set-up is complete */
     struct decisions *decisions;   /* NULL without an `agree` condition */
-    uint32_t calm_count;           /* the entries before the first fault; 0 until then */
+    uint32_t count_before_faults;  /* the entries before the first fault; 0 until then */
     struct map routine;            /* the shapes of their lines; see routine.c */
     /* Of the violated check, for the story: */
     struct guest_outage outage;

@@ -33,7 +33,7 @@ static void learn_routine(const struct run *run)
     struct guest_set ended = {0};
 
     map_init(&output->routine, &run_of(run->guest_run)->bump.mem, 0);
-    for (uint32_t i = output->calm_count; i-- > 0;) {
+    for (uint32_t i = output->count_before_faults; i-- > 0;) {
         const struct output_entry *entry = &output->entries[i];
 
         if (entry->at == SIM_AT_HALT) {
@@ -50,7 +50,7 @@ static void learn_routine(const struct run *run)
 
 bool output_is_routine(const struct run *run, struct span line)
 {
-    if (output_of(run)->calm_count == 0) {
+    if (output_of(run)->count_before_faults == 0) {
         return false;
     }
     if (output_of(run)->routine.mem == NULL) {

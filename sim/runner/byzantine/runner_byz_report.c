@@ -4,7 +4,7 @@
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_evidence.h"
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 #include "sim/runner/faults/runner_hit.h"
 
 #define LIE_TOLD 3u /* altered messages per line that the timeline shows */

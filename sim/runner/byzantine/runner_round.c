@@ -4,7 +4,7 @@
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/evidence/runner_warn.h"
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 #include "sim/runner/faults/runner_hit.h"
 #include "sim/runner/faults/runner_link.h"
 #include "sim/runner/runner_match.h"

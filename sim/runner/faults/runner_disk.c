@@ -5,7 +5,7 @@
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/faults/faults_in.h"
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 #include "sim/runner/runner_hooks.h"
 #include "sim/runner/runner_match.h"
 #include "sim/world/faults.h"

@@ -2,7 +2,7 @@
 
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_evidence.h"
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 #include "sim/runner/faults/runner_link.h"
 #include "sim/runner/runner_role.h"
 #include "sim/world/program.h"

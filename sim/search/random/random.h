@@ -133,8 +133,8 @@ void random_put_warmup(const struct world_options *ask, const char *until, struc
 #define RANDOM_STALL_VARIANTS 3u
 struct draws;
 bool random_chooses_stalls(const struct draws *draws, uint32_t part);
-/* Append a `stall-threads` line for the role `all` or `clients`. It ends at `calm_ms`. */
-void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uint64_t calm_ms,
+/* Append a `stall-threads` line for the role `all` or `clients`. It ends at `faults_end_ms`. */
+void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uint64_t faults_end_ms,
                        struct bytes *out);
 /* Write the world, with ask->with applied to its cluster line. The faults of every world have
  * optional triggers (`fuzz triggers=optional`). */

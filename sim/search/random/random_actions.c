@@ -66,10 +66,11 @@ void random_put_do(const struct random_operator *op, const struct program_comman
 /* ---- scattered worlds ---- */
 
 /* Begin a line at a time in the nth of `count` equal periods. */
-static void put_at(const struct random_operator *op, uint64_t nth, uint64_t count, uint64_t calm_ms)
+static void put_at(const struct random_operator *op, uint64_t nth, uint64_t count,
+                   uint64_t faults_end_ms)
 {
     draws_put(op->out, "at ");
-    draws_put_u64(op->out, (nth * calm_ms + draws_below(op->draws, calm_ms)) / count);
+    draws_put_u64(op->out, (nth * faults_end_ms + draws_below(op->draws, faults_end_ms)) / count);
     draws_put(op->out, "ms ");
 }
 
@@ -93,7 +94,7 @@ static uint64_t targets_of(const struct random_operator *op)
     return nodes != 0 ? nodes : UINT64_MAX >> (64 - op->servers);
 }
 
-void random_scatter_actions(const struct random_operator *op, uint32_t part, uint64_t calm_ms)
+void random_scatter_actions(const struct random_operator *op, uint32_t part, uint64_t faults_end_ms)
 {
     uint64_t count;
 
@@ -102,12 +103,13 @@ void random_scatter_actions(const struct random_operator *op, uint32_t part, uin
     for (uint64_t i = 0; i < count; i++) {
         const struct program_command *action = random_choose_action(op);
 
-        put_at(op, i, count, calm_ms);
+        put_at(op, i, count, faults_end_ms);
         random_put_do(op, action, op->names[random_server_of(op, targets_of(op))]);
     }
 }
 
-void random_scatter_replacements(const struct random_operator *op, uint32_t part, uint64_t calm_ms)
+void random_scatter_replacements(const struct random_operator *op, uint32_t part,
+                                 uint64_t faults_end_ms)
 {
     const uint64_t servers = random_servers_with(op, PART_LEAVE);
     uint64_t count;
@@ -117,15 +119,16 @@ void random_scatter_replacements(const struct random_operator *op, uint32_t part
     for (uint64_t i = 0; i < count; i++) {
         const uint32_t server = random_server_of(op, servers);
 
-        put_at(op, 2 * i, 2 * count, calm_ms);
+        put_at(op, 2 * i, 2 * count, faults_end_ms);
         put_verb(op, "leave ", server, random_command_ms(op));
-        put_at(op, 2 * i + 1, 2 * count, calm_ms);
+        put_at(op, 2 * i + 1, 2 * count, faults_end_ms);
         put_verb(op, "join ", server, random_command_ms(op));
     }
 }
 
 /* The servers take turns, and in half of the worlds go back if they may. */
-void random_scatter_upgrades(const struct random_operator *op, uint32_t part, uint64_t calm_ms)
+void random_scatter_upgrades(const struct random_operator *op, uint32_t part,
+                             uint64_t faults_end_ms)
 {
     uint64_t old = random_servers_with(op, PART_NEXT);
     uint64_t back;
@@ -139,7 +142,7 @@ void random_scatter_upgrades(const struct random_operator *op, uint32_t part, ui
         const bool upgrades = (old >> server & 1) != 0;
 
         *(upgrades ? &old : &back) &= ~(1ull << server);
-        put_at(op, i, count, calm_ms);
+        put_at(op, i, count, faults_end_ms);
         put_verb(op, upgrades ? "upgrade " : "rollback ", server, UPGRADE_MS);
     }
 }

@@ -31,9 +31,13 @@ const struct program_command *random_choose_action(const struct random_operator 
 void random_put_do(const struct random_operator *op, const struct program_command *action,
                    struct span target);
 
-/* These append lines that begin before `calm_ms`. `part` is the generator's row for actions. */
-void random_scatter_actions(const struct random_operator *op, uint32_t part, uint64_t calm_ms);
-void random_scatter_replacements(const struct random_operator *op, uint32_t part, uint64_t calm_ms);
-void random_scatter_upgrades(const struct random_operator *op, uint32_t part, uint64_t calm_ms);
+/* These append lines that begin before `faults_end_ms`. `part` is the generator's row for
+ * actions. */
+void random_scatter_actions(const struct random_operator *op, uint32_t part,
+                            uint64_t faults_end_ms);
+void random_scatter_replacements(const struct random_operator *op, uint32_t part,
+                                 uint64_t faults_end_ms);
+void random_scatter_upgrades(const struct random_operator *op, uint32_t part,
+                             uint64_t faults_end_ms);
 
 #endif

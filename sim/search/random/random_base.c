@@ -194,7 +194,7 @@ void random_fit_own_faults(struct world *world)
 {
     const struct scn_line *own = own_line(world->ask);
     const struct scn_arg *args = own != NULL && scenario_fuzz_is_timed(own) ? own->args : NULL;
-    uint64_t to_ms = world->calm_ms;
+    uint64_t to_ms = world->faults_end_ms;
     uint64_t for_ms;
 
     if (args == NULL) {
@@ -213,14 +213,14 @@ void random_fit_own_faults(struct world *world)
     random_await_retransmission(world, to_ms + for_ms, for_ms);
     for_ms = later(for_ms, longest_ms(&args[SCN_FUZZ_CRASH], &args[SCN_FUZZ_DOWN]));
     for_ms = later(for_ms, longest_ms(&args[SCN_FUZZ_PAUSE], &args[SCN_FUZZ_PAUSE_FOR]));
-    world->calm_ms =
-        later(world->calm_ms, to_ms + for_ms + (uint64_t)args[SCN_FUZZ_QUIET].number / 1000);
+    world->faults_end_ms =
+        later(world->faults_end_ms, to_ms + for_ms + (uint64_t)args[SCN_FUZZ_QUIET].number / 1000);
     draws_put(&world->rates, " to=");
     draws_put_u64(&world->rates, to_ms);
     draws_put(&world->rates, "ms quiet=0s");
     if (world->form == FORM_SCATTERED && !random_base_replaces(world->ask->base, "workload")) {
         draws_put(&world->workload, " until=");
-        draws_put_u64(&world->workload, world->calm_ms);
+        draws_put_u64(&world->workload, world->faults_end_ms);
         draws_put(&world->workload, "ms");
     }
 }

@@ -25,7 +25,7 @@ static struct tactic widen(const struct tactic *tactic)
     if (!one_in(tactic, 4) && !tactic->world->locks) {
         wide.counter = NULL;
         wide.from_ms = 0;
-        wide.until_ms = tactic->attack->lasts ? 0 : tactic->world->calm_ms;
+        wide.until_ms = tactic->attack->lasts ? 0 : tactic->world->faults_end_ms;
     }
     return wide;
 }
@@ -363,7 +363,7 @@ static void put_amnesia(const struct tactic *tactic)
 {
     struct tactic once = *tactic;
 
-    once.until_ms = tactic->until_ms == 0 ? tactic->world->calm_ms : tactic->until_ms;
+    once.until_ms = tactic->until_ms == 0 ? tactic->world->faults_end_ms : tactic->until_ms;
     put_line(&once, tactic_choose_record(tactic, 4), "forget", 0);
 }
 
@@ -403,9 +403,10 @@ void random_write_byz(void *context)
     attack_begin(&attack, world);
     if (one_in(&(struct tactic){.world = world}, 3) && attack.lasts &&
         random_has(world, BIT(WITHHOLD))) { /* the honest nodes must then manage alone */
-        put_line(
-            &(struct tactic){.world = world, .senders = attack.faulty, .from_ms = world->calm_ms},
-            NULL, "withhold", 0);
+        put_line(&(struct tactic){.world = world,
+                                  .senders = attack.faulty,
+                                  .from_ms = world->faults_end_ms},
+                 NULL, "withhold", 0);
     }
     if (world->locks) {
         attack_write_lock(&attack);

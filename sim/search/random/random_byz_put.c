@@ -155,7 +155,7 @@ struct tactic tactic_begin(struct attack *attack)
     uint64_t scope = draws_below(draws, 8);
 
     tactic.victims = draws_one_in(draws, 4) ? choose_victims(attack) : attack->victims;
-    tactic.until_ms = attack->lasts ? 0 : world->calm_ms;
+    tactic.until_ms = attack->lasts ? 0 : world->faults_end_ms;
     if (world->locks && scope < 6) { /* they follow the protocol until the value is decided */
         tactic.counter = byzantine->round;
         tactic.round = attack->round - 1;
@@ -170,9 +170,10 @@ struct tactic tactic_begin(struct attack *attack)
             tactic.round++;
         }
     } else if (scope < 5) {
-        tactic.from_ms = draws_below(draws, world->calm_ms);
-        tactic.until_ms =
-            scope == 3 ? draws_between(draws, tactic.from_ms + 1, world->calm_ms) : tactic.until_ms;
+        tactic.from_ms = draws_below(draws, world->faults_end_ms);
+        tactic.until_ms = scope == 3
+                              ? draws_between(draws, tactic.from_ms + 1, world->faults_end_ms)
+                              : tactic.until_ms;
     }
     return tactic;
 }

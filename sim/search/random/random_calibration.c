@@ -54,25 +54,25 @@ static void put_outage(struct world *world, const struct fixed_outage *outage)
     if (by_election) {
         (void)random_put_if(world, 0, "\nwithin #ms await leader != Old\nat +#ms ",
                             NUMBERS(ELECTION_MS, FIXED_MS + BACKGROUND_MS));
-        world->calm_ms += ELECTION_MS + FIXED_MS + BACKGROUND_MS;
+        world->faults_end_ms += ELECTION_MS + FIXED_MS + BACKGROUND_MS;
     } else if (world->guest->service != NULL && random_node_count(world) > 1) {
         (void)random_put_if(world, 0,
                             "\nwithin #ms await progressed\n"
                             "within #ms await progressed writes=#\nat +#ms ",
                             NUMBERS(world->recovery_ms, LAG_MS, CALIBRATION_MISSED, BACKGROUND_MS));
-        world->calm_ms += world->recovery_ms + LAG_MS + BACKGROUND_MS;
+        world->faults_end_ms += world->recovery_ms + LAG_MS + BACKGROUND_MS;
     } else {
         (void)random_put_if(world, 0, "\nat +#ms ", NUMBERS(FIXED_MS + BACKGROUND_MS));
-        world->calm_ms += FIXED_MS + BACKGROUND_MS;
+        world->faults_end_ms += FIXED_MS + BACKGROUND_MS;
     }
     random_put(world, outage->end);
     if (world->servers == 1 && random_may_rush(world)) { /* its rare events need many writes */
         (void)random_put_if(world, 0, "\nat +#ms rush #",
                             NUMBERS(CALIBRATION_RUSH_MS, CALIBRATION_RUSH));
-        world->calm_ms += CALIBRATION_RUSH_MS;
+        world->faults_end_ms += CALIBRATION_RUSH_MS;
     }
     (void)random_put_if(world, 0, "\nat +#ms\n", NUMBERS(RETURN_MS));
-    world->calm_ms += RETURN_MS;
+    world->faults_end_ms += RETURN_MS;
 }
 
 /* Each victim stays away until it has missed its turn as the proposer. It returns before the next
@@ -89,7 +89,7 @@ static void put_absent_proposers(struct world *world)
                             "at +0s    heal all <-> everyone\n"
                             "within #ms await decided all servers=# keys=2\n",
                             NUMBERS(world->recovery_ms, nodes + 1, world->recovery_ms, nodes));
-        world->calm_ms += 2 * world->recovery_ms;
+        world->faults_end_ms += 2 * world->recovery_ms;
     }
 }
 
@@ -100,8 +100,8 @@ void random_write_calibration(struct world *world)
     const bool has_leader = world->leader.len > 0;
     const uint32_t victims = has_leader ? 1 : random_node_count(world);
 
-    world->calm_ms = CALIBRATION_OUTAGE_MS;
-    (void)random_put_if(world, 0, "at #ms\n", &world->calm_ms);
+    world->faults_end_ms = CALIBRATION_OUTAGE_MS;
+    (void)random_put_if(world, 0, "at #ms\n", &world->faults_end_ms);
     if (random_has(world, BIT(ROUND_CUT))) {
         put_absent_proposers(world);
     }
@@ -109,5 +109,5 @@ void random_write_calibration(struct world *world)
         world->focus = has_leader ? span_text("leader") : random_node(world, i);
         put_outage(world, outage);
     }
-    random_write_system_workload(world, world->calm_ms);
+    random_write_system_workload(world, world->faults_end_ms);
 }

@@ -387,7 +387,7 @@ static void put_pairs(struct dense *dense, const struct plan *plan)
 void random_write_episodes(struct world *world)
 {
     const struct plan plan = plan_of(world);
-    const uint64_t from_ms = random_has_own_faults(world->ask) ? world->calm_ms : 0;
+    const uint64_t from_ms = random_has_own_faults(world->ask) ? world->faults_end_ms : 0;
     const bool locking = random_tests_locking(world->ask);
     const bool timed = has_run_line(world) || random_base_acts_early(world->ask->base);
     struct dense dense = dense_of(world, &plan);
@@ -424,14 +424,14 @@ void random_write_episodes(struct world *world)
         random_await(world, dense.expected_ms);
     }
     world->out = &world->text.sections[WORLD_REPAIRS];
-    wait_until(&dense, timed ? world->calm_ms : 0);
+    wait_until(&dense, timed ? world->faults_end_ms : 0);
     dense_begin_action(&dense);
     random_put_repairs(world);
     random_await(world, dense.least_ms + SETTLE_MS);
     wait_until(&dense, world->arrived_ms);
     dense_begin_action(&dense);
     random_put_restarts(world);
-    world->calm_ms = dense.most_ms;
+    world->faults_end_ms = dense.most_ms;
 }
 
 /* ---- the ending ---- */

@@ -22,7 +22,7 @@ void random_add_load(struct world *world);
 bool random_may_rush(const struct world *world);
 /* Its generated workload consists of list-append transactions. */
 bool random_has_transactions(const struct world *world);
-/* The episodes and the repairs. Their sequence then ends at calm_ms at the latest. */
+/* The episodes and the repairs. Their sequence then ends at faults_end_ms at the latest. */
 void random_write_episodes(struct world *world);
 /* The faults after the repairs: those that the service survives, and a restart of all servers. The
  * second returns false if the world has none. */
@@ -37,7 +37,7 @@ void random_add_value_bytes(struct world *world);
 
 /* ---- random_calibration.c ---- */
 kind_set random_calibration_kinds(const struct world_options *ask, kind_set allowed);
-/* Its sequence then ends at calm_ms at the latest. */
+/* Its sequence then ends at faults_end_ms at the latest. */
 void random_write_calibration(struct world *world);
 
 #endif

@@ -17,11 +17,12 @@ static void put_triggered(struct world *world, uint64_t at_ms)
     if (fault.form == NULL || !kind_set_has(world->kinds, fault.kind)) {
         return;
     }
-    for_ms = for_ms < (world->calm_ms - at_ms) / 2 ? for_ms : (world->calm_ms - at_ms + 1) / 2;
+    for_ms = for_ms < (world->faults_end_ms - at_ms) / 2 ? for_ms
+                                                         : (world->faults_end_ms - at_ms + 1) / 2;
     (void)random_put_if(world, 0, "at #ms\non all ", &at_ms);
     random_put_moment(world);
     /* The repairs do not end a clock fault, so it must be over by then. */
-    random_put_until(world, world->calm_ms - for_ms, draws_spread(&world->draws, 1, 20));
+    random_put_until(world, world->faults_end_ms - for_ms, draws_spread(&world->draws, 1, 20));
     world->focus = span_text("self");
     random_put_fault(world, fault.form, for_ms);
 }
@@ -30,7 +31,7 @@ static void put_triggered(struct world *world, uint64_t at_ms)
 static void put_torn(struct world *world, uint64_t at_ms)
 {
     (void)random_put_if(world, 0, "at #ms\non any appends *", &at_ms);
-    random_put_until(world, world->calm_ms - 1, draws_spread(&world->draws, 1, 20));
+    random_put_until(world, world->faults_end_ms - 1, draws_spread(&world->draws, 1, 20));
     random_put(world, "crash self disk=tear for [5ms..1s]\n");
 }
 
@@ -113,7 +114,7 @@ static void put_storm(struct world *world, uint64_t at_ms)
     const struct random_row *slowness;
     uint8_t order[PROCESSES_MAX];
 
-    until_ms = until_ms < world->calm_ms ? until_ms : world->calm_ms - 1;
+    until_ms = until_ms < world->faults_end_ms ? until_ms : world->faults_end_ms - 1;
     random_choose_servers(world, world->servers, order);
     put_crashes(world, order[0], at_ms, until_ms);
     if (!draws_one_in(&world->draws, 3)) {
@@ -137,7 +138,8 @@ static void put_storm(struct world *world, uint64_t at_ms)
 /* A storm with all of its parts. It begins at the start, when no server leads and all compete. */
 static void put_full_storm(struct world *world)
 {
-    uint64_t for_ms = draws_between(&world->draws, world->calm_ms / 2, world->calm_ms - 1);
+    uint64_t for_ms =
+        draws_between(&world->draws, world->faults_end_ms / 2, world->faults_end_ms - 1);
     uint8_t order[PROCESSES_MAX];
 
     for_ms = for_ms < STORM_MAX_MS ? for_ms : STORM_MAX_MS;
@@ -164,9 +166,9 @@ static void put_second_crash(struct world *world, uint64_t at_ms)
 {
     /* Two chains that begin at the same time share a name, which is harmless. */
     (void)random_put_if(world, 0, "at #ms\non all as Crashed# syncs *", NUMBERS(at_ms, at_ms));
-    random_put_until(world, world->calm_ms - 1, draws_spread(&world->draws, 1, 4));
+    random_put_until(world, world->faults_end_ms - 1, draws_spread(&world->draws, 1, 4));
     (void)random_put_if(world, 0, "crash self for [1ms..20ms]\non Crashed# sends any", &at_ms);
-    random_put_until(world, world->calm_ms - 1, draws_spread(&world->draws, 1, 8));
+    random_put_until(world, world->faults_end_ms - 1, draws_spread(&world->draws, 1, 8));
     random_put(world, random_has(world, BIT(POWER)) ? "crash self power" : "crash self");
     random_put(world, " for [1ms..500ms]\n");
 }

@@ -8,7 +8,7 @@ static void put_fault(struct world *world, uint32_t kind, uint64_t at_ms)
     const struct fault_wish wish = {USE_SCATTERED, kind_set_of(kind),
                                     .without = world->processes > 1 ? NULL : "<link>"};
     const struct fault_form *form = fault_choose(&world->draws, &wish).form;
-    const uint64_t left_ms = world->calm_ms - at_ms;
+    const uint64_t left_ms = world->faults_end_ms - at_ms;
 
     if (form == NULL) {
         return;
@@ -37,7 +37,7 @@ static void put_event(struct world *world, uint64_t at_ms)
     random_put_at(world, at_ms);
     draws_put(world->out, "\non any ");
     random_put_moment(world);
-    random_put_until(world, world->calm_ms - 1, nth); /* the repairs must not trigger it */
+    random_put_until(world, world->faults_end_ms - 1, nth); /* the repairs must not trigger it */
     random_put(world, blows[draws_below(&world->draws, ARRAY_COUNT(blows))]);
     draws_put(world->out, "\n");
 }
@@ -60,8 +60,8 @@ void random_write_faults(void *context)
             uint64_t at_ms;
 
             random_part_enter_item(&world->draws, PART_FAULTS, place, i);
-            at_ms = draws_between(&world->draws, 1, world->calm_ms);
-            at_ms -= at_ms == world->calm_ms ? 1 : 0;
+            at_ms = draws_between(&world->draws, 1, world->faults_end_ms);
+            at_ms -= at_ms == world->faults_end_ms ? 1 : 0;
             if (kind == KIND_EVENT) {
                 put_event(world, at_ms);
             } else {

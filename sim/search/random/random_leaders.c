@@ -40,7 +40,7 @@ static void put_reign(struct world *world, uint64_t reign, uint64_t *last)
         return;
     }
     (void)random_put_if(world, 0, "before    <focus> as Leader# sends any to all", &reign);
-    random_put_until(world, world->calm_ms - 1, nth);
+    random_put_until(world, world->faults_end_ms - 1, nth);
     if (repairs) {
         random_put(world, "heal all <-> all\n          start {peer, rest}\n"
                           "          resume {peer, rest}\n          ");
@@ -60,8 +60,9 @@ void random_write_succession(void *context)
     uint64_t last = 0;
 
     world->focus = span_text(random_leading_role(world->guest));
-    random_put_at(
-        world, draws_one_in(&world->draws, 2) ? 0 : draws_below(&world->draws, world->calm_ms / 2));
+    random_put_at(world, draws_one_in(&world->draws, 2)
+                             ? 0
+                             : draws_below(&world->draws, world->faults_end_ms / 2));
     draws_put(world->out, "\n");
     for (uint64_t reign = 1; reign <= REIGNS_MAX; reign++) {
         random_part_enter_item(&world->draws, PART_SUCCESSION, 0, reign);
@@ -100,7 +101,7 @@ static void put_changes(struct world *world, uint64_t at_ms)
     if (draws_one_in(&world->draws, 2) && world->triggers) {
         draws_put(world->out, "\non all ");
         random_put_moment(world);
-        random_put_until(world, world->calm_ms - 1, draws_spread(&world->draws, 1, 20));
+        random_put_until(world, world->faults_end_ms - 1, draws_spread(&world->draws, 1, 20));
     }
     for (uint64_t count = draws_between(&world->draws, 1, 2); count > 0; count--) {
         const char *verb = verbs[draws_below(&world->draws, 2)];
@@ -121,12 +122,12 @@ void random_write_membership(void *context)
         return;
     }
     random_repeat(world, PART_MEMBERSHIP, put_changes);
-    random_await(world, world->calm_ms + RESTORE_MS);
+    random_await(world, world->faults_end_ms + RESTORE_MS);
     for (uint64_t server = 0; server < world->servers; server++) {
         choose_coordinator(world);
-        (void)random_put_if(
-            world, 0, "at #ms\nevery 1s until #ms ",
-            NUMBERS(world->calm_ms + 1000 * server / world->servers, world->calm_ms + RESTORE_MS));
+        (void)random_put_if(world, 0, "at #ms\nevery 1s until #ms ",
+                            NUMBERS(world->faults_end_ms + 1000 * server / world->servers,
+                                    world->faults_end_ms + RESTORE_MS));
         put_change(world, verbs[0], server);
     }
 }

@@ -127,10 +127,10 @@ static void put_disruption(struct world *world, uint64_t at_ms, uint64_t for_ms)
 {
     const struct random_row *blow = random_choose_row(world, blows, ARRAY_COUNT(blows));
 
-    if (blow == NULL || at_ms >= world->calm_ms) {
+    if (blow == NULL || at_ms >= world->faults_end_ms) {
         return;
     }
-    for_ms = for_ms < world->calm_ms - at_ms ? for_ms : world->calm_ms - at_ms;
+    for_ms = for_ms < world->faults_end_ms - at_ms ? for_ms : world->faults_end_ms - at_ms;
     (void)random_put_if(world, blow->kinds, blow->words, NUMBERS(at_ms, for_ms));
     /* A server whose clock stands still does not notice that it has been cut off. */
     if (blow->kinds == BIT(CUT) && draws_one_in(&world->draws, 2)) {
@@ -147,7 +147,8 @@ static void put_wave(struct world *world, kind_set kinds, uint64_t at_ms)
                                         "<focus> -> everyone", "<focus> <-> everyone",
                                         "all <-> everyone"};
     const char *link = links[draws_below(&world->draws, ARRAY_COUNT(links))];
-    uint64_t room_ms = world->calm_ms - world->calm_ms / 6; /* roles are not filled at once */
+    uint64_t room_ms =
+        world->faults_end_ms - world->faults_end_ms / 6; /* roles are not filled at once */
     uint64_t most_ms = room_ms < WAVE_MAX_MS ? room_ms : WAVE_MAX_MS;
     uint64_t length_ms =
         draws_between(&world->draws, (world->sparse ? most_ms * 3 / 4 : most_ms / 8) + 1, most_ms);
@@ -156,7 +157,7 @@ static void put_wave(struct world *world, kind_set kinds, uint64_t at_ms)
     uint64_t latest_ms = length_ms - length_ms / 6;
     uint64_t blow_ms = draws_between(&world->draws, for_ms / 2, for_ms);
 
-    at_ms = world->calm_ms / 6 + at_ms * (room_ms - length_ms) / world->calm_ms;
+    at_ms = world->faults_end_ms / 6 + at_ms * (room_ms - length_ms) / world->faults_end_ms;
     kinds |= draws_one_in(&world->draws, 2) || world->sparse ? KINDS_STRAGGLE : 0;
     random_choose_focus(world);
     for (uint32_t i = 0; i < 2; i++) {

@@ -12,7 +12,7 @@ bool random_chooses_stalls(const struct draws *draws, uint32_t part)
     return draws_below(&own, 5) < 2;
 }
 
-void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uint64_t calm_ms,
+void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uint64_t faults_end_ms,
                        struct bytes *out)
 {
     /* Longer stalls are rarer, so that the programs still get work done. Go and Python take the
@@ -26,7 +26,7 @@ void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uin
     uint64_t from_ms;
 
     random_part_enter_variant(draws, part, clients ? 2 : 1);
-    from_ms = draws_one_in(draws, 4) ? draws_below(draws, calm_ms) : 0;
+    from_ms = draws_one_in(draws, 4) ? draws_below(draws, faults_end_ms) : 0;
     draws_put(out, "at ");
     draws_put_u64(out, from_ms);
     draws_put(out, "ms stall-threads ");
@@ -34,6 +34,6 @@ void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uin
     template_put(&(struct template){.draws = draws, .out = out},
                  rows[draws_below(draws, ARRAY_COUNT(rows) - (clients ? 2 : 0))], NULL);
     draws_put(out, " for ");
-    draws_put_u64(out, calm_ms - from_ms);
+    draws_put_u64(out, faults_end_ms - from_ms);
     draws_put(out, "ms\n");
 }

@@ -83,7 +83,7 @@ static void put_pace(struct world *world, const struct scn_arg *own)
         (void)random_put_if(world, 0, " every=#ms",
                             NUMBERS(fixed || world->style != STYLE_MIXED
                                         ? AIMED_EVERY_MS
-                                        : world->calm_ms / rounds + 1));
+                                        : world->faults_end_ms / rounds + 1));
     }
     if (!own[TESTS_SEED].given) {
         random_put(world, " seed=[1000..999999]");

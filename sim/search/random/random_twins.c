@@ -48,8 +48,9 @@ void random_put_twins(struct world *world, uint64_t twins)
             random_part_enter(&world->draws, PART_TWIN_BIRTH);
             if (world->ask->traits.has_commands && world->ask->rounds == 0 &&
                 world->form == FORM_SCATTERED && draws_one_in(&world->draws, 4)) {
-                (void)random_put_if(world, 0, " from #ms",
-                                    NUMBERS(draws_between(&world->draws, 1, world->calm_ms / 2)));
+                (void)random_put_if(
+                    world, 0, " from #ms",
+                    NUMBERS(draws_between(&world->draws, 1, world->faults_end_ms / 2)));
             }
             draws_put(world->out, "\n");
         }
@@ -70,7 +71,7 @@ static void put_period(struct world *world, const struct twins_when *when)
     if (when->from_ms > 0) {
         (void)random_put_if(world, 0, " from #ms", NUMBERS(when->from_ms));
     }
-    if (when->until_ms < world->calm_ms) { /* otherwise `heal` ends it */
+    if (when->until_ms < world->faults_end_ms) { /* otherwise `heal` ends it */
         (void)random_put_if(world, 0, " until #ms", NUMBERS(when->until_ms));
     }
     draws_put(world->out, "\n");
@@ -225,7 +226,7 @@ static void write_lone(struct plan *plan, uint64_t types)
     struct world *world = plan->world;
     uint64_t among = is_empty(plan->last) ? plan->servers.first : plan->last.first;
     struct twins_side lone = {random_some_of(world, among & ~plan->servers.second, 1), 0};
-    struct twins_when always = {.from_ms = plan->when.from_ms, .until_ms = world->calm_ms};
+    struct twins_when always = {.from_ms = plan->when.from_ms, .until_ms = world->faults_end_ms};
     uint64_t later = types == 0 ? 0 : UINT64_MAX << (63 - __builtin_clzll(types)) << 1;
 
     put_cut(plan, &plan->when, (struct twins_side[]){plan->servers, rest_of(plan, lone)}, types);
@@ -260,11 +261,11 @@ static void write_phase(struct plan *plan)
 /* Most lines last until the calm. If a line ends earlier, resent messages arrive late. */
 static void choose_end(struct plan *plan)
 {
-    uint64_t calm_ms = plan->world->calm_ms;
-    uint64_t early_ms = draws_between(&plan->world->draws, 1, calm_ms);
+    uint64_t faults_end_ms = plan->world->faults_end_ms;
+    uint64_t early_ms = draws_between(&plan->world->draws, 1, faults_end_ms);
 
     if (plan->when.numbered) {
-        plan->when.until_ms = draws_one_in(&plan->world->draws, 4) ? early_ms : calm_ms;
+        plan->when.until_ms = draws_one_in(&plan->world->draws, 4) ? early_ms : faults_end_ms;
     }
 }
 
@@ -351,8 +352,8 @@ static void write_schedule(struct plan *plan)
             plan->when.high += world->servers;
         }
         if (!plan->when.numbered) {
-            plan->when.from_ms = world->calm_ms * i / count;
-            plan->when.until_ms = world->calm_ms * (i + 1) / count;
+            plan->when.from_ms = world->faults_end_ms * i / count;
+            plan->when.until_ms = world->faults_end_ms * (i + 1) / count;
         }
         splits = draws_below(&world->draws, 4) < (plan->servers.second != 0 ? 3u : 1u) || style < 2;
         if (plan->when.numbered || plan->when.from_ms < plan->when.until_ms) {
@@ -380,7 +381,7 @@ static void put_at_round(struct world *world, uint64_t from_ms, uint64_t witness
     draws_put(world->out, " prints \"");
     bytes_raw(world->out, world->round.at, world->round.len);
     draws_put(world->out, "\"");
-    random_put_until(world, world->calm_ms, nth);
+    random_put_until(world, world->faults_end_ms, nth);
     draws_put(world->out, "heal all <-> all\n          ");
 }
 
@@ -392,14 +393,15 @@ static void write_periods(struct plan *plan)
     struct world *world = plan->world;
     const uint64_t count = draws_spread(&world->draws, 1, ROUNDS_MAX);
     const bool by_rounds = draws_one_in(&world->draws, 2) && world->round.len > 0;
-    uint64_t from_ms =
-        draws_one_in(&world->draws, 2) ? 0 : draws_below(&world->draws, world->calm_ms / 3 + 1);
+    uint64_t from_ms = draws_one_in(&world->draws, 2)
+                           ? 0
+                           : draws_below(&world->draws, world->faults_end_ms / 3 + 1);
     uint64_t nth = 0;
 
-    for (uint64_t i = 0; i < count && from_ms < world->calm_ms; i++) {
+    for (uint64_t i = 0; i < count && from_ms < world->faults_end_ms; i++) {
         const uint64_t honest = plan->last.first & ~plan->servers.second;
         struct twins_side sides[2];
-        uint64_t length_ms = world->calm_ms - from_ms;
+        uint64_t length_ms = world->faults_end_ms - from_ms;
 
         random_part_enter_variant(&world->draws, PART_TWIN_ROUNDS, i);
         if (i + 1 < count && !by_rounds) {

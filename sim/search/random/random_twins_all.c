@@ -127,11 +127,11 @@ void random_write_schedule(struct world *world)
         struct twins_when when = {.numbered = scn_has_rounds(world->guest),
                                   .low = (uint64_t)world->ask->first_round + i,
                                   .high = (uint64_t)world->ask->first_round + i,
-                                  .until_ms = world->calm_ms};
+                                  .until_ms = world->faults_end_ms};
 
         if (!when.numbered) {
-            when.from_ms = world->calm_ms * i / space.rounds;
-            when.until_ms = world->calm_ms * (i + 1) / space.rounds;
+            when.from_ms = world->faults_end_ms * i / space.rounds;
+            when.until_ms = world->faults_end_ms * (i + 1) / space.rounds;
         }
         random_put_split(world, &when, rest, side);
     }

@@ -73,11 +73,11 @@ struct world {
     uint64_t deadlines_ms;           /* of the `within` lines after the faults */
     const struct scenario *scenario; /* the lines before the faults */
     kind_set kinds, drawn;           /* fault kinds in use; and before `omit` was applied */
-    bool triggers;       /* faults may wait for events: the kind `event` was not ruled out */
-    bool sparse;         /* it has only one wave or only bursts, which other faults would disturb */
-    uint64_t calm_ms;    /* when the faults end */
-    uint64_t arrived_ms; /* when the last straggler has arrived */
-    struct span focus;   /* the process or role that related faults are aimed at */
+    bool triggers; /* faults may wait for events: the kind `event` was not ruled out */
+    bool sparse;   /* it has only one wave or only bursts, which other faults would disturb */
+    uint64_t faults_end_ms; /* when the faults end */
+    uint64_t arrived_ms;    /* when the last straggler has arrived */
+    struct span focus;      /* the process or role that related faults are aimed at */
     struct span names[PROCESSES_MAX];
     uint32_t servers, processes; /* number of server names; number of all names */
     /* The first `faulty_count` servers are Byzantine, if the world has one of KINDS_LIES. */

@@ -1,9 +1,9 @@
-/* runner_calm.h - since when the world, a process or a link has been free of faults.
+/* runner_fault_free.h - since when the world, a process or a link has been free of faults.
  *
  * Checks of liveness wait for such a period (guest_calm_us, and sim/runner/builtin.h). So
  * everything that may delay a process must be reported here. */
-#ifndef SIM_RUNNER_FAULTS_RUNNER_CALM_H
-#define SIM_RUNNER_FAULTS_RUNNER_CALM_H
+#ifndef SIM_RUNNER_FAULTS_RUNNER_FAULT_FREE_H
+#define SIM_RUNNER_FAULTS_RUNNER_FAULT_FREE_H
 
 #include "sim/runner/run.h"
 

@@ -1,4 +1,4 @@
-#include "sim/runner/faults/runner_calm.h"
+#include "sim/runner/faults/runner_fault_free.h"
 
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
