@@ -61,7 +61,7 @@ struct trigger {
     bool at_call;      /* the fault must hit the call itself */
     uint32_t nth;      /* 0: a random one */
 };
-/* `role` is a template. */
+/* `role` is a pattern. */
 void dense_await_trigger(struct dense *dense, const char *role, const struct trigger *trigger,
                          enum event_phase phase);
 
@@ -70,7 +70,7 @@ void dense_await_trigger(struct dense *dense, const char *role, const struct tri
 void dense_await_own_event(struct dense *dense, enum event_phase phase);
 void dense_await_own_message(struct dense *dense);
 void dense_await_own_write(struct dense *dense);
-void dense_await_soon(struct dense *dense, const char *words); /* the template of its line */
+void dense_await_soon(struct dense *dense, const char *words); /* the pattern of its line */
 void dense_await_next_step(struct dense *dense);               /* of any kind, and soon */
 void dense_await_recovery_step(struct dense *dense, enum event_phase phase);
 void dense_await_any_event(struct dense *dense, enum event_phase phase);
@@ -83,7 +83,7 @@ enum event_class dense_await_client_event(struct dense *dense);
 
 /* The caller prints the action itself. */
 void dense_begin_action(struct dense *dense);
-/* `words` is a template, in which # is `number`. */
+/* `words` is a pattern, in which # is `number`. */
 void dense_put_action(struct dense *dense, const char *words, uint64_t number);
 
 /* The row may be NULL. Returns its kinds. */

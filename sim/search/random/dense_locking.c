@@ -8,8 +8,8 @@
 #include "sim/search/random/dense.h"
 
 #include "base/array.h"
+#include "sim/search/random/line_pattern.h"
 #include "sim/search/random/random_twins.h"
-#include "sim/search/random/template.h"
 
 #define PATIENCE 4u /* the most failovers that a line waits for a decision */
 
@@ -102,17 +102,17 @@ static void put_winners(void *context)
 
 static void put_words(struct episode *episode, const char *words, const uint64_t *numbers)
 {
-    static const struct template_placeholder placeholders[] = {{"voters", put_voters},
-                                                               {"helpers", put_helpers},
-                                                               {"insiders", put_insiders},
-                                                               {"first", put_first},
-                                                               {"winners", put_winners},
-                                                               {"honest", put_honest},
-                                                               {0}};
+    static const struct line_placeholder placeholders[] = {{"voters", put_voters},
+                                                           {"helpers", put_helpers},
+                                                           {"insiders", put_insiders},
+                                                           {"first", put_first},
+                                                           {"winners", put_winners},
+                                                           {"honest", put_honest},
+                                                           {0}};
     struct world *world = episode->world;
 
-    template_put(&(struct template){&world->draws, world->out, placeholders, episode}, words,
-                 numbers);
+    line_pattern_put(&(struct line_pattern){&world->draws, world->out, placeholders, episode},
+                     words, numbers);
     draws_put(world->out, "\n");
 }
 

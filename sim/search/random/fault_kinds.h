@@ -80,11 +80,11 @@ enum fault_end {
 
 struct fault_form {
     uint32_t uses;     /* 0 ends a list */
-    const char *words; /* a template (template.h) */
+    const char *words; /* a template (line_pattern.h) */
     enum fault_end end;
     uint8_t weight; /* among the forms of its use; 0 counts as 1 */
     uint8_t mark;   /* for the generator that has this form as an override */
-    /* The duration of a scattered fault: a template, or a range if the repairs do not end it. */
+    /* The duration of a scattered fault: a pattern, or a range if the repairs do not end it. */
     const char *lasts;
     uint32_t least_ms, most_ms;
 };

@@ -5,8 +5,8 @@
 #include "sim/layers/layers.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/calibration.h"
+#include "sim/search/random/line_pattern.h"
 #include "sim/search/random/random_world.h"
-#include "sim/search/random/template.h"
 
 #define TRAFFIC_ASSUMED_KIB_S 16u
 
@@ -174,14 +174,14 @@ static void put_bandwidth(void *context)
 
 static void put_words(struct world *world, const char *words, const uint64_t *numbers)
 {
-    static const struct template_placeholder placeholders[] = {
+    static const struct line_placeholder placeholders[] = {
         {"server", put_server},       {"name", put_named},
         {"target", put_focus},        {"link", put_link},
         {"focus", put_focus},         {"power", put_power},
         {"bandwidth", put_bandwidth}, {0}};
 
-    template_put(&(struct template){&world->draws, world->out, placeholders, world}, words,
-                 numbers);
+    line_pattern_put(&(struct line_pattern){&world->draws, world->out, placeholders, world}, words,
+                     numbers);
 }
 
 void random_put(struct world *world, const char *words)

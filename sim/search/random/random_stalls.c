@@ -1,8 +1,8 @@
 /* random_stalls.c - stalled threads, for all worlds with programs. */
 #include "base/array.h"
+#include "sim/search/random/line_pattern.h"
 #include "sim/search/random/random_in.h"
 #include "sim/search/random/random_part.h"
-#include "sim/search/random/template.h"
 
 bool random_chooses_stalls(const struct draws *draws, uint32_t part)
 {
@@ -31,8 +31,8 @@ void random_put_stalls(struct draws *draws, uint32_t part, const char *role, uin
     draws_put_u64(out, from_ms);
     draws_put(out, "ms stall-threads ");
     draws_put(out, role);
-    template_put(&(struct template){.draws = draws, .out = out},
-                 rows[draws_below(draws, ARRAY_COUNT(rows) - (clients ? 2 : 0))], NULL);
+    line_pattern_put(&(struct line_pattern){.draws = draws, .out = out},
+                     rows[draws_below(draws, ARRAY_COUNT(rows) - (clients ? 2 : 0))], NULL);
     draws_put(out, " for ");
     draws_put_u64(out, faults_end_ms - from_ms);
     draws_put(out, "ms\n");

@@ -174,7 +174,7 @@ kind_set random_sheltered_kinds(const struct world_options *ask);
 void random_write_tests(struct world *world);
 
 /* ---- random_put.c ---- */
-/* Print a template (template.h) with these placeholders:
+/* Print a template (line_pattern.h) with these placeholders:
  *   <server>  by name or role      <link>   two processes and a direction, or both
  *   <focus>   world->focus         <power>  " power", or nothing
  *   <name>    a server by name     <target> the same as <focus>, for fault_kinds.def

@@ -177,7 +177,7 @@ bool fuzz_describe_dense(const struct world_options *ask, struct dense_system *s
 
 /* ---- text: zk_fuzz_put.c ---- */
 void fuzz_put(struct fuzz *fuzz, const char *words);
-/* Print a template (template.h). Each # takes a uint64_t. The placeholders are:
+/* Print a template (line_pattern.h). Each # takes a uint64_t. The placeholders are:
  *   <server>      a server, often the leader
  *   <link>        two processes and a direction, or both directions
  *   <sides>       two sides of a partition

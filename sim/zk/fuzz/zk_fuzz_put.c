@@ -1,6 +1,6 @@
 /* zk_fuzz_put.c - prints the lines of a world, and resolves their placeholders. */
 #include "base/ensure.h"
-#include "sim/search/random/template.h"
+#include "sim/search/random/line_pattern.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #define NUMBERS_MAX 16u
@@ -210,11 +210,11 @@ static void put_running(void *context)
     }
 }
 
-/* ---- templates ---- */
+/* ---- line patterns ---- */
 
 void fuzz_print_to(struct fuzz *fuzz, struct bytes *out, const char *words, va_list numbers)
 {
-    static const struct template_placeholder placeholders[] = {
+    static const struct line_placeholder placeholders[] = {
         {"server", put_server},         {"link", put_link},     {"sides", put_sides},
         {"bridged", put_bridged},       {"power", put_power},   {"client", put_client},
         {"any-client", put_any_client}, {"node", put_node},     {"focus", put_focus},
@@ -230,7 +230,7 @@ void fuzz_print_to(struct fuzz *fuzz, struct bytes *out, const char *words, va_l
         values[count++] = va_arg(numbers, uint64_t);
     }
     fuzz->out = out;
-    template_put(&(struct template){&fuzz->draws, out, placeholders, fuzz}, words, values);
+    line_pattern_put(&(struct line_pattern){&fuzz->draws, out, placeholders, fuzz}, words, values);
     fuzz->out = section;
 }
 

@@ -1,37 +1,38 @@
-#include "sim/search/random/template.h"
+#include "sim/search/random/line_pattern.h"
 
 #include "base/ensure.h"
 #include "sim/search/random/random_in.h"
 
-static void put_named(const struct template *template, struct span name)
+static void put_named(const struct line_pattern *pattern, struct span name)
 {
-    const struct template_placeholder *placeholder = template->placeholders;
+    const struct line_placeholder *placeholder = pattern->placeholders;
 
     while (placeholder->name != NULL && !span_is(name, placeholder->name)) {
         placeholder++;
     }
     ENSURE(placeholder->name != NULL);
-    placeholder->put(template->context);
+    placeholder->put(pattern->context);
 }
 
-void template_put(const struct template *template, const char *words, const uint64_t *numbers)
+void line_pattern_put(const struct line_pattern *pattern, const char *words,
+                      const uint64_t *numbers)
 {
     for (; *words != 0; words++) {
         if (*words == '#') {
             ENSURE(numbers != NULL);
-            draws_put_u64(template->out, *numbers++);
+            draws_put_u64(pattern->out, *numbers++);
         } else if (*words == '[') {
             size_t len = strcspn(words + 1, "]");
 
-            random_choose(template->draws, span_make(words + 1, len), 0, template->out);
+            random_choose(pattern->draws, span_make(words + 1, len), 0, pattern->out);
             words += len + 1;
         } else if (*words == '<' && words[1] >= 'a' && words[1] <= 'z') {
             size_t len = strcspn(words + 1, ">");
 
-            put_named(template, span_make(words + 1, len));
+            put_named(pattern, span_make(words + 1, len));
             words += len + 1;
         } else {
-            bytes_u8(template->out, (uint8_t)*words);
+            bytes_u8(pattern->out, (uint8_t)*words);
         }
     }
 }
