@@ -110,7 +110,7 @@ struct guest_op {
 struct guest;
 struct guest_byzantine;
 struct guest_layers;
-struct random_maker;
+struct random_generator;
 struct scn_line;
 struct service;
 struct guest_run {
@@ -435,7 +435,7 @@ struct guest {
      * - "membership add remove" names two verbs of a server that take the name of a node.
      * NULL if the guest has no random worlds. */
     const char *const *worlds;
-    const struct random_maker *maker; /* replaces `worlds`; only for Terrarium's own guests */
+    const struct random_generator *maker; /* replaces `worlds`; only for Terrarium's own guests */
     /* Check a recorded history; ERR_FORMAT if it is not one. NULL if the guest records no
      * history. */
     enum err (*judge)(const struct guest_history *history);

@@ -38,7 +38,8 @@ const char *campaign_row_name(uint32_t row)
     if (row == CAMPAIGN_ROW_SEVERAL) {
         return "(several)";
     }
-    return kind_set_has(campaign_maker()->behaviours, row) ? campaign_maker()->kinds[row] : NULL;
+    return kind_set_has(campaign_generator()->behaviours, row) ? campaign_generator()->kinds[row]
+                                                               : NULL;
 }
 
 /* ---- sums ---- */

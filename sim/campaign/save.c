@@ -117,7 +117,7 @@ enum campaign_written campaign_write_shrunk(const struct world_options *ask,
 {
     struct shrink_watch watch;
     struct shrink_options options = {.seed = ask->seed,
-                                     .guards = campaign_maker()->guards,
+                                     .guards = campaign_generator()->guards,
                                      .generated = true,
                                      .own_workload = has_own_workload(ask)};
     struct shrink_report report = {0};

@@ -15,7 +15,7 @@ struct world_options campaign_only(const struct world_options *ask, uint32_t onl
     struct world_options less = *ask;
 
     if (only != CAMPAIGN_ROW_SEVERAL) {
-        less.omit |= campaign_maker()->behaviours &
+        less.omit |= campaign_generator()->behaviours &
                      (only < CAMPAIGN_ROW_SEVERAL ? ~kind_set_of(only) : KINDS_EVERY);
     }
     return less;
@@ -23,7 +23,7 @@ struct world_options campaign_only(const struct world_options *ask, uint32_t onl
 
 const char *campaign_only_name(uint32_t only)
 {
-    return only < CAMPAIGN_ROW_SEVERAL  ? campaign_maker()->kinds[only]
+    return only < CAMPAIGN_ROW_SEVERAL  ? campaign_generator()->kinds[only]
            : only == CAMPAIGN_ONLY_NONE ? "none"
                                         : "";
 }
@@ -38,14 +38,14 @@ bool campaign_only_parse(const char *word, uint32_t *only)
         return true;
     }
     for (uint32_t kind = 0; kind < CAMPAIGN_ROW_SEVERAL; kind++) {
-        if (!kind_set_has(campaign_maker()->behaviours, kind)) {
+        if (!kind_set_has(campaign_generator()->behaviours, kind)) {
             continue;
         }
-        if (strcmp(word, campaign_maker()->kinds[kind]) == 0) {
+        if (strcmp(word, campaign_generator()->kinds[kind]) == 0) {
             *only = kind;
             return true;
         }
-        words[count++] = campaign_maker()->kinds[kind];
+        words[count++] = campaign_generator()->kinds[kind];
     }
     cli_unknown("--only", word, words);
     return false;
@@ -129,7 +129,7 @@ static bool try_only(const struct world_options *ask, uint32_t only, struct byte
 bool campaign_play_trials(const struct world_options *ask, struct bytes *text,
                           struct campaign_outcome *outcome, campaign_probes *probes)
 {
-    kind_set behaviours = campaign_maker()->kinds_of(ask) & campaign_maker()->behaviours;
+    kind_set behaviours = campaign_generator()->kinds_of(ask) & campaign_generator()->behaviours;
     bool several = (behaviours & (behaviours - 1)) != 0;
     uint8_t effects[CAMPAIGN_ROWS] = {CAMPAIGN_NO_TRIAL};
     struct trial control;

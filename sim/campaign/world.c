@@ -38,21 +38,21 @@ const struct guest *campaign_guest(void)
     return cli_guests(&count)[0];
 }
 
-const struct random_maker *campaign_maker(void)
+const struct random_generator *campaign_generator(void)
 {
-    const struct random_maker *maker = random_maker_of(campaign_guest());
+    const struct random_generator *generator = random_generator_of(campaign_guest());
 
-    return maker == NULL ? &random_any : maker;
+    return generator == NULL ? &random_any : generator;
 }
 
 static const char *const *kind_names(void)
 {
-    return campaign_maker()->kinds;
+    return campaign_generator()->kinds;
 }
 
 bool campaign_is_possible(void)
 {
-    if (random_maker_of(campaign_guest()) == NULL) {
+    if (random_generator_of(campaign_guest()) == NULL) {
         cli_error(
             campaign_guest()->name,
             guests_in_pipe(campaign_guest())
@@ -60,7 +60,7 @@ bool campaign_is_possible(void)
                   "description"
                 : "this protocol cannot be fuzzed; add a `worlds` template to its struct guest");
     }
-    return random_maker_of(campaign_guest()) != NULL;
+    return random_generator_of(campaign_guest()) != NULL;
 }
 
 /* The user has never seen the generated file, so the note quotes the line. */
@@ -291,8 +291,8 @@ static void add_locking(const struct world_options *ask, const struct run_report
 static void take_obligations(const struct world_options *ask, const struct run *run,
                              const struct run_report *report, struct obligations *obligations)
 {
-    const struct random_maker *maker = random_maker_of(ask->guest);
-    const struct random_purpose *purpose = &maker->purposes[ask->profile];
+    const struct random_generator *generator = random_generator_of(ask->guest);
+    const struct random_purpose *purpose = &generator->purposes[ask->profile];
     struct obligation open = {
         .line = RUN_ASKED_ELSEWHERE, .part = PROFILE_PART, .code = "no-fault"};
 
@@ -316,7 +316,7 @@ static void take_obligations(const struct world_options *ask, const struct run *
         snprintf(open.why, sizeof(open.why),
                  "the profile %s tested nothing, because %s; run more worlds, or choose faults "
                  "that apply to these processes",
-                 maker->profiles[ask->profile], purpose->missing);
+                 generator->profiles[ask->profile], purpose->missing);
         obligations_add(obligations, &open);
     }
     if (ask->rounds > 0 && !run_has_tested(run, IMPACT(LOST) | IMPACT(BLOCKED), NULL)) {
@@ -557,7 +557,7 @@ bool campaign_repeat(const struct world_options *ask, struct bytes *text,
 
 bool campaign_profile_parse(const char *value, struct world_options *ask)
 {
-    const char *const *profiles = campaign_maker()->profiles;
+    const char *const *profiles = campaign_generator()->profiles;
 
     for (uint32_t i = 0; profiles[i] != NULL; i++) {
         if (strcmp(value, profiles[i]) == 0) {
@@ -583,8 +583,8 @@ kind_set campaign_kinds_possible(const struct world_options *asked, kind_set omi
 
 bool campaign_is_byzantine(const struct world_options *ask)
 {
-    return strcmp(campaign_maker()->profiles[ask->profile], "byzantine") == 0 ||
-           (campaign_kinds_possible(ask, 0) & campaign_maker()->behaviours) != 0;
+    return strcmp(campaign_generator()->profiles[ask->profile], "byzantine") == 0 ||
+           (campaign_kinds_possible(ask, 0) & campaign_generator()->behaviours) != 0;
 }
 
 bool campaign_with_parse(const char *value, struct world_options *ask)
@@ -616,7 +616,7 @@ static uint32_t servers_most(const struct world_options *asked)
     struct bytes text;
     uint32_t most = 0;
 
-    if (campaign_maker() != &random_any) {
+    if (campaign_generator() != &random_any) {
         return ask.servers != 0 ? ask.servers : VOTERS_MOST;
     }
     mem_heap_init(&heap, UINT64_MAX);
@@ -640,7 +640,7 @@ bool campaign_faulty_fits(const struct world_options *ask)
     fprintf(cli_message(),
             "--faulty: %u is more than the number of servers, which is at most %u; use a smaller "
             "number, or add servers with %s\n",
-            ask->faulty, most, campaign_maker() == &random_any ? "--with" : "--servers");
+            ask->faulty, most, campaign_generator() == &random_any ? "--with" : "--servers");
     return false;
 }
 
@@ -653,11 +653,11 @@ static void refuse_kind(const char *option, struct span word)
     struct text why;
 
     text_init(&why, buffer, sizeof(buffer));
-    if (kind_word_explain(campaign_maker(), word, &why)) {
+    if (kind_word_explain(campaign_generator(), word, &why)) {
         cli_error(option, buffer);
         return;
     }
-    kind_words_list(campaign_maker(), known);
+    kind_words_list(campaign_generator(), known);
     snprintf(buffer, sizeof(buffer), "%.*s", (int)word.len, (const char *)word.at);
     cli_unknown(option, buffer, known);
 }
@@ -667,7 +667,7 @@ bool campaign_kinds_parse(const char *option, const char *list, kind_set *kinds)
     *kinds = 0;
     while (*list != 0) {
         struct span word = span_make(list, strcspn(list, ", "));
-        kind_set kind = kind_word_find(campaign_maker(), word);
+        kind_set kind = kind_word_find(campaign_generator(), word);
 
         if (kind == 0) {
             refuse_kind(option, word);

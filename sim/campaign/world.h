@@ -111,7 +111,7 @@ struct campaign_conduct {
 /* The protocol under test: the first of cli_guests. */
 const struct guest *campaign_guest(void);
 /* Its world generator, or a fallback if the protocol has none. */
-const struct random_maker *campaign_maker(void);
+const struct random_generator *campaign_generator(void);
 
 /* Generate the world as a scenario, with its text in `text`. Returns NULL if it is invalid. `note`
  * (CAMPAIGN_NOTE_BYTES) gets the first error, or else the first warning, or "". */

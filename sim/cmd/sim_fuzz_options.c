@@ -248,16 +248,16 @@ static void warn_worlds(const struct campaign_settings *settings, uint64_t given
     char buffer[200];
     struct text why;
 
-    if (campaign_maker() == &random_any) {
+    if (campaign_generator() == &random_any) {
         warn_ignored(given & OPTION(SERVERS),
                      "this option has no effect on this protocol; set its size with --with");
     }
-    if (campaign_maker() != &random_any &&
+    if (campaign_generator() != &random_any &&
         ((settings->ask.with != NULL && strstr(settings->ask.with, "voters=") != NULL) ||
          (settings->ask.base != NULL && settings->ask.base->cluster != NULL))) {
         warn_ignored(given & OPTION(SERVERS), "voters= of --with or of the file overrides it");
     }
-    if (campaign_maker() != &random_any && settings->byzantine && settings->ask.servers < 3) {
+    if (campaign_generator() != &random_any && settings->byzantine && settings->ask.servers < 3) {
         warn_ignored(given & OPTION(SERVERS), "a world with Byzantine servers has at least three");
     }
     if (guests_option_count() > 1 && settings->ask.base == NULL) {
@@ -386,7 +386,7 @@ static bool choose_guest(struct campaign_settings *settings)
         choose_variant(settings->ask.with);
     }
     settings->ask.guest = campaign_guest();
-    settings->ask.profile = campaign_maker()->usual;
+    settings->ask.profile = campaign_generator()->usual;
     return true;
 }
 
@@ -403,7 +403,7 @@ static bool guest_options_set(struct campaign_settings *settings, const struct d
             return false;
         }
     }
-    settings->profile = campaign_maker()->profiles[settings->ask.profile];
+    settings->profile = campaign_generator()->profiles[settings->ask.profile];
     if (settings->ask.traits.has_commands &&
         (settings->guided || (!protocol_traits_of(campaign_guest()).tests_clients &&
                               !layers_have(campaign_guest(), LAYER_CLUSTER)))) {
@@ -583,9 +583,9 @@ static void help_profile(FILE *out, uint32_t profile)
 {
     const struct world_options ask = {
         .guest = campaign_guest(), .traits = help_traits(), .profile = profile};
-    const char *const *names = campaign_maker()->kinds;
+    const char *const *names = campaign_generator()->kinds;
     kind_set kinds = campaign_kinds_possible(&ask, 0);
-    int column = fprintf(out, "  %-*s", HELP_INDENT - 2, campaign_maker()->profiles[profile]);
+    int column = fprintf(out, "  %-*s", HELP_INDENT - 2, campaign_generator()->profiles[profile]);
 
     for (uint32_t kind = 0; names[kind] != NULL; kind++) {
         if (!kind_set_has(kinds, kind)) {
@@ -621,13 +621,13 @@ static void help_protocol(FILE *out)
 {
     const struct guest *guest = campaign_guest();
 
-    if (random_maker_of(guest) == NULL) {
+    if (random_generator_of(guest) == NULL) {
         fprintf(out, "\nThe protocol %s cannot be fuzzed, because it has no `worlds` template.\n",
                 guest->name);
         return;
     }
     fprintf(out, "\nprofiles of %s, and their kinds of faults:\n", guest->name);
-    for (uint32_t i = 0; campaign_maker()->profiles[i] != NULL; i++) {
+    for (uint32_t i = 0; campaign_generator()->profiles[i] != NULL; i++) {
         help_profile(out, i);
     }
     if (guest->option_count > 0) {

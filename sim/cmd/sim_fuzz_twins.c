@@ -30,9 +30,9 @@ bool cli_fuzz_enumerate_parse(const char *value, struct world_options *ask)
 
 static bool take_profile(struct campaign_settings *settings, bool given)
 {
-    const char *const *profiles = campaign_maker()->profiles;
+    const char *const *profiles = campaign_generator()->profiles;
 
-    if (campaign_maker() != &random_any) {
+    if (campaign_generator() != &random_any) {
         cli_error("--enumerate", "this protocol has its own twins; use --profile byzantine, or "
                                  "choose another protocol with --guest");
         return false;

@@ -208,7 +208,7 @@ static int sim_mutants_main(const struct cli_command *command, int argc, char **
 {
     struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
     const struct guest *guest = campaign_guest();
-    struct settings settings = {.ask = {.guest = guest, .profile = campaign_maker()->usual},
+    struct settings settings = {.ask = {.guest = guest, .profile = campaign_generator()->usual},
                                 .first = 1,
                                 .last = MUTANT_WORLDS};
     const char *value;

@@ -202,8 +202,8 @@ static void print_summary(const struct settings *settings, const struct shrink_r
 static int shrink_file(struct settings *settings, const struct scenario *scenario)
 {
     struct shrink_watch watch;
-    const struct random_maker *maker = random_maker_of(scenario->guest);
-    struct shrink_options options = {.guards = maker == NULL ? NULL : maker->guards,
+    const struct random_generator *generator = random_generator_of(scenario->guest);
+    struct shrink_options options = {.guards = generator == NULL ? NULL : generator->guards,
                                      .may_grow = settings->may_grow};
     struct cli_shrunk shrunk = {.path = settings->out,
                                 .how = "Shrunk from",

@@ -10,7 +10,7 @@
 #include <signal.h>
 #include <string.h>
 
-static const struct random_maker *const makers[] = {&zk_fuzz, &random_any};
+static const struct random_generator *const generators[] = {&zk_fuzz, &random_any};
 
 static uint64_t stream_of(const struct random_part *parts, uint32_t part, uint64_t variant,
                           uint64_t item)
@@ -106,14 +106,15 @@ static void count_pairs(struct world_options ask, enum random_part_streams strea
 
         ask.script = &script;
         random_write(&ask, &text);
-        count_world(pairs, random_maker_of(ask.guest)->kinds_of(&ask), audit.written);
+        count_world(pairs, random_generator_of(ask.guest)->kinds_of(&ask), audit.written);
     }
     bytes_drop(&text);
 }
 
-static const char *name_of(const struct random_maker *maker, uint32_t feature)
+static const char *name_of(const struct random_generator *generator, uint32_t feature)
 {
-    return feature < KINDS_MAX ? maker->kinds[feature] : maker->parts[feature - KINDS_MAX].name;
+    return feature < KINDS_MAX ? generator->kinds[feature]
+                               : generator->parts[feature - KINDS_MAX].name;
 }
 
 static const char *const profiles[] = {"all", "byzantine"};
@@ -126,7 +127,7 @@ static struct world_options ask_of(int index)
 
     guest = pulse_guest;
     guest.worlds = lines;
-    while (strcmp(makers[index % 2]->profiles[ask.profile], profiles[index / 2]) != 0) {
+    while (strcmp(generators[index % 2]->profiles[ask.profile], profiles[index / 2]) != 0) {
         ask.profile++;
     }
     return ask;
@@ -145,7 +146,7 @@ START_TEST(pairs_occur_as_often_as_chance_predicts)
     static struct pairs found;
     static struct pairs expected;
     static struct pairs planted;
-    const struct random_maker *maker = makers[_i % 2];
+    const struct random_generator *generator = generators[_i % 2];
     uint32_t frequent = 0;
     uint32_t noticed = 0;
 
@@ -157,7 +158,7 @@ START_TEST(pairs_occur_as_often_as_chance_predicts)
         for (uint32_t j = 0; j <= i; j++) {
             if (differ(found.worlds[i][j], expected.worlds[i][j])) {
                 ck_abort_msg("%u worlds have %s and %s, instead of about %u", found.worlds[i][j],
-                             name_of(maker, i), name_of(maker, j), expected.worlds[i][j]);
+                             name_of(generator, i), name_of(generator, j), expected.worlds[i][j]);
             }
             frequent += i >= KINDS_MAX && expected.worlds[i][j] >= 100 ? 1 : 0;
             noticed += differ(planted.worlds[i][j], expected.worlds[i][j]) ? 1 : 0;
@@ -178,7 +179,7 @@ Suite *suite_zk_parts(void)
     tcase_add_test(tcase, each_variant_and_item_has_a_stream_of_its_own);
     tcase_add_test_raise_signal(tcase, two_parts_with_one_name_abort, SIGABRT);
     tcase_add_loop_test(tcase, pairs_occur_as_often_as_chance_predicts, 0,
-                        ARRAY_COUNT(makers) * ARRAY_COUNT(profiles));
+                        ARRAY_COUNT(generators) * ARRAY_COUNT(profiles));
     suite_add_tcase(suite, tcase);
     return suite;
 }

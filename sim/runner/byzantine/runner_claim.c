@@ -125,7 +125,7 @@ void run_claim_begin(struct run *run)
 
 /* A condition reads the state of a process, so it can end the run as soon as the last process has
  * decided. The checks must still see that decision. The conditions of Terrarium's own guest, which
- * has a maker, follow the trace events instead. */
+ * has a generator, follow the trace events instead. */
 void run_claim_flush(struct run *run)
 {
     const struct guest *guest = run->scenario->guest;

@@ -211,7 +211,7 @@ static bool is_vacuous(const struct run *run, const struct scn_line *line)
            line->condition.negated == (line->kind == SCN_ALWAYS) && run_none_runs(run);
 }
 
-/* Terrarium's own guest has a maker, and its conditions are exact. */
+/* Terrarium's own guest has a generator, and its conditions are exact. */
 void run_warn_nodes(struct run *run, const struct scn_line *line)
 {
     if (line->condition.kind == SCN_IF_GUEST && !line->condition.negated &&

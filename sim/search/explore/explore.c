@@ -12,9 +12,9 @@
 
 /* ---- the lines of the file ---- */
 
-static bool loses_data(const struct scn_action *action, const struct random_maker *maker)
+static bool loses_data(const struct scn_action *action, const struct random_generator *generator)
 {
-    const char *const *guard = maker == NULL ? NULL : maker->guards;
+    const char *const *guard = generator == NULL ? NULL : generator->guards;
 
     if (action->fault != NULL && action->fault->destroys_data) {
         return true;
@@ -50,7 +50,7 @@ static void read_lines(struct explore *explore)
         const struct scn_line *line = &scenario->lines[i];
 
         if (plan->loss_line == 0 && line->action != NULL &&
-            loses_data(line->action, random_maker_of(scenario->guest))) {
+            loses_data(line->action, random_generator_of(scenario->guest))) {
             plan->loss_line = line->number;
         }
         if (i < explore->own_ending && line->kind >= SCN_WITHIN && line->kind <= SCN_SOMETIMES &&

@@ -139,7 +139,7 @@ static void put_own_ending(const struct explore *explore, struct bytes *out)
 
 static void write_ending(struct explore *explore, bool recovery)
 {
-    const struct random_maker *maker = random_maker_of(explore->scenario->guest);
+    const struct random_generator *generator = random_generator_of(explore->scenario->guest);
     struct bytes *out = &explore->ending;
 
     bytes_clear(out);
@@ -149,8 +149,8 @@ static void write_ending(struct explore *explore, bool recovery)
         put(out, INDENT);
         world_text_put_repairs(out, "everyone");
         put(out, "at +1s    start all\n"); /* a server may still exit because of the last fault */
-        if (recovery && maker != NULL && maker->write_recovery != NULL) {
-            maker->write_recovery(explore->scenario, out);
+        if (recovery && generator != NULL && generator->write_recovery != NULL) {
+            generator->write_recovery(explore->scenario, out);
         }
     }
     if (explore->scenario->traits.has_applications) {

@@ -191,11 +191,11 @@ static void copy_parts(const struct draws_log *log, struct genome *to, const str
 static void copy_rarities(const struct mutator *mutator, struct genome *to,
                           const struct genome *from)
 {
-    const struct random_maker *maker = random_maker_of(mutator->ask->guest);
+    const struct random_generator *generator = random_generator_of(mutator->ask->guest);
 
-    for (uint32_t i = 0; i < maker->rarity_count; i++) {
-        if (has_rarity(&mutator->log, &maker->rarities[i])) {
-            copy_rarity(to, from, &maker->rarities[i]);
+    for (uint32_t i = 0; i < generator->rarity_count; i++) {
+        if (has_rarity(&mutator->log, &generator->rarities[i])) {
+            copy_rarity(to, from, &generator->rarities[i]);
         }
     }
 }
@@ -203,14 +203,14 @@ static void copy_rarities(const struct mutator *mutator, struct genome *to,
 /* The rare features meet another workload and other faults. */
 static void mutate_redraw(struct mutator *mutator, struct genome *genome)
 {
-    const struct random_maker *maker = random_maker_of(mutator->ask->guest);
+    const struct random_generator *generator = random_generator_of(mutator->ask->guest);
     uint64_t salt = rand_next(mutator->rand);
 
     genome->base = rand_next(mutator->rand);
     genome->edit_count = 0;
     copy_parts(&mutator->log, genome, &mutator->genome, salt, 2);
-    if (maker->rarity_count > 0) {
-        copy_stream(genome, &mutator->genome, random_part_stream(maker->rarities[0].choice));
+    if (generator->rarity_count > 0) {
+        copy_stream(genome, &mutator->genome, random_part_stream(generator->rarities[0].choice));
     }
     copy_rarities(mutator, genome, &mutator->genome);
 }
@@ -229,15 +229,15 @@ static void mutate_splice(struct mutator *mutator, struct genome *genome,
 
 static void mutate_rarity(struct mutator *mutator, struct genome *genome)
 {
-    const struct random_maker *maker = random_maker_of(mutator->ask->guest);
+    const struct random_generator *generator = random_generator_of(mutator->ask->guest);
     const struct random_rarity *chosen = NULL;
     struct genome fresh = {.base = rand_next(mutator->rand)};
     uint64_t sum = 0;
 
-    for (uint32_t i = 0; i < maker->rarity_count; i++) {
-        sum += maker->rarities[i].weight;
-        if (rand_below(mutator->rand, sum) < maker->rarities[i].weight) {
-            chosen = &maker->rarities[i];
+    for (uint32_t i = 0; i < generator->rarity_count; i++) {
+        sum += generator->rarities[i].weight;
+        if (rand_below(mutator->rand, sum) < generator->rarities[i].weight) {
+            chosen = &generator->rarities[i];
         }
     }
     if (chosen != NULL) {
@@ -319,7 +319,8 @@ bool mutate_apply(struct mutator *mutator, enum mutation mutation, const struct 
     const struct genome before = mutator->genome;
     const uint64_t hash = mutator->hash;
 
-    if (mutation == MUTATION_RARITY && random_maker_of(mutator->ask->guest)->rarity_count == 0) {
+    if (mutation == MUTATION_RARITY &&
+        random_generator_of(mutator->ask->guest)->rarity_count == 0) {
         return false;
     }
     for (uint32_t i = 0; i < TRIES && mutator->log.count > 0; i++) {

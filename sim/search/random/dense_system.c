@@ -14,10 +14,10 @@ static uint32_t index_of(const char *const *names, const char *name)
 
 bool dense_request_make(const struct world_options *ask, struct dense_request *request)
 {
-    const struct random_maker *maker = ask->traits.has_programs ? ask->guest->maker : NULL;
+    const struct random_generator *generator = ask->traits.has_programs ? ask->guest->maker : NULL;
 
-    if (maker == NULL || maker->describe_dense == NULL ||
-        !maker->describe_dense(ask, &request->system)) {
+    if (generator == NULL || generator->describe_dense == NULL ||
+        !generator->describe_dense(ask, &request->system)) {
         return false;
     }
     request->original = ask;
@@ -27,7 +27,7 @@ bool dense_request_make(const struct world_options *ask, struct dense_request *r
     request->ask = *ask;
     request->ask.guest = &request->guest;
     request->ask.request = request;
-    request->ask.profile = index_of(random_any.profiles, maker->profiles[ask->profile]);
-    request->ask.omit = ask->omit | ~(request->system.kinds & fault_kinds_for(maker->systems));
+    request->ask.profile = index_of(random_any.profiles, generator->profiles[ask->profile]);
+    request->ask.omit = ask->omit | ~(request->system.kinds & fault_kinds_for(generator->systems));
     return random_any.profiles[request->ask.profile] != NULL;
 }

@@ -21,7 +21,7 @@ struct dense_system {
     const char *warmup;   /* the condition of that line, or NULL */
     const char *elected;  /* the event of a new leader, as in an `on` line */
     const char *holder;   /* the role of the client that most faults should hit, or NULL */
-    bool checks_recovery; /* each world ends with the lines of maker->write_recovery */
+    bool checks_recovery; /* each world ends with the lines of generator->write_recovery */
 };
 
 /* A request for the generator of all guests. Its members point to each other. */

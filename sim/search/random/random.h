@@ -1,12 +1,12 @@
 /* random.h - random worlds as scenario files: one seed is one world.
  *
- * A maker randomly chooses the cluster, its settings, the workload, and which faults happen at
+ * A generator randomly chooses the cluster, its settings, the workload, and which faults happen at
  * which time or event. Features are omitted at random, so that one cannot hide the bugs that
  * another would reveal ("swarm testing", Groce et al. 2012). In the last part of a world everything
  * is healed, and the protocol's guarantees must hold.
  *
  * `random_any` serves every protocol that describes its setup, workload and expectations in
- * guest->worlds. ZooKeeper has its own maker (sim/zk/fuzz/). See docs/simulate/fuzzing.md. */
+ * guest->worlds. ZooKeeper has its own generator (sim/zk/fuzz/). See docs/simulate/fuzzing.md. */
 #ifndef SIM_SEARCH_RANDOM_RANDOM_H
 #define SIM_SEARCH_RANDOM_RANDOM_H
 
@@ -28,7 +28,7 @@ struct world_options {
     const struct guest *guest;
     struct traits traits;
     uint64_t seed;    /* above 0 */
-    uint32_t profile; /* index into maker->profiles */
+    uint32_t profile; /* index into generator->profiles */
     uint32_t servers; /* ZooKeeper voters; 0: chosen at random from 1, 3 and 5 */
     kind_set omit;    /* kinds of faults to leave out; the world stays the same otherwise */
     const char *with; /* words for the cluster line, which override random ones; or NULL */
@@ -70,7 +70,7 @@ struct random_purpose {
     [prefix##DAMAGE] = {IMPACT(DAMAGED) | IMPACT(SYNC_IGNORED), NULL, "no file was damaged"}, \
     [prefix##ALL] = {IMPACTS_FAULTS, NULL, "no fault had an effect"}
 
-struct random_maker {
+struct random_generator {
     const char *const *profiles;           /* names, ended by NULL */
     const struct random_purpose *purposes; /* by profile */
     uint32_t usual;                        /* index of the default profile */
@@ -97,19 +97,20 @@ struct random_maker {
     bool (*describe_dense)(const struct world_options *ask, struct dense_system *system);
 };
 
-extern const struct random_maker random_any;
+extern const struct random_generator random_any;
 
 /* Returns NULL if the guest does not define random worlds. */
-const struct random_maker *random_maker_of(const struct guest *guest);
+const struct random_generator *random_generator_of(const struct guest *guest);
 /* True if an `except` or `also` line of the guest's template has a word that means nothing there.
  * `why` then gets a sentence about the first one. */
 bool random_template_warning(const struct guest *guest, struct text *why);
 /* True if an `except` line of the guest's template, or one of the traits, excludes the kind of
  * fault with this name. */
 bool random_is_excepted(const struct guest *guest, const struct traits *traits, const char *kind);
-/* Those of maker->kinds that its systems can have. */
-kind_set random_known_kinds(const struct random_maker *maker);
-/* Like maker->kinds_of, but also for the dense worlds that a maker does not write itself. */
+/* Those of generator->kinds that its systems can have. */
+kind_set random_known_kinds(const struct random_generator *generator);
+/* Like generator->kinds_of, but also for the dense worlds that a generator does not write
+ * itself. */
 kind_set random_kinds_of(const struct world_options *ask);
 /* Is this world a series of episodes, which needs ask->calibration? */
 bool random_is_dense(const struct world_options *ask);

@@ -122,7 +122,7 @@ static kind_set with_stronger(kind_set kinds)
 
 kind_set random_omit_stronger(const struct guest *guest, kind_set omit)
 {
-    return random_maker_of(guest) == &random_any ? with_stronger(omit) : omit;
+    return random_generator_of(guest) == &random_any ? with_stronger(omit) : omit;
 }
 
 /* ---- the template's `except` and `also` lines ---- */
@@ -209,7 +209,7 @@ bool random_template_warning(const struct guest *guest, struct text *why)
 {
     struct span unknown = {0};
 
-    if (random_maker_of(guest) != &random_any) {
+    if (random_generator_of(guest) != &random_any) {
         return false;
     }
     if (membership_words(guest) != NULL && !random_membership_verbs(guest, (const char *[2]){0})) {
@@ -253,7 +253,7 @@ static kind_set excepted(const struct guest *guest, const struct traits *traits)
 
 bool random_is_excepted(const struct guest *guest, const struct traits *traits, const char *kind)
 {
-    kind_set kinds = random_maker_of(guest) == &random_any ? excepted(guest, traits) : 0;
+    kind_set kinds = random_generator_of(guest) == &random_any ? excepted(guest, traits) : 0;
 
     for (uint32_t i = 0; i < KIND_COUNT; i++) {
         if (strcmp(random_kind_names[i], kind) == 0) {
@@ -265,7 +265,7 @@ bool random_is_excepted(const struct guest *guest, const struct traits *traits, 
 
 bool random_tests_locking(const struct world_options *ask)
 {
-    return ask->traits.has_programs && random_maker_of(ask->guest) == &random_any &&
+    return ask->traits.has_programs && random_generator_of(ask->guest) == &random_any &&
            (ask->profile == PROFILE_BYZANTINE || ask->profile == PROFILE_TWINS) &&
            guest_has_claim(ask->guest) && random_base_has_condition(ask->base, "agree");
 }
@@ -338,7 +338,7 @@ static kind_set possible(const struct world_options *ask)
 
 bool random_wants_twins(const struct world_options *ask)
 {
-    return random_maker_of(ask->guest) == &random_any &&
+    return random_generator_of(ask->guest) == &random_any &&
            (possible(ask) & ~ask->omit & BIT(TWIN)) != 0;
 }
 
@@ -397,7 +397,7 @@ bool random_is_dense(const struct world_options *ask)
     struct dense_request request;
 
     ask = dense_request_make(ask, &request) ? &request.ask : ask;
-    return ask->traits.has_programs && random_maker_of(ask->guest) == &random_any &&
+    return ask->traits.has_programs && random_generator_of(ask->guest) == &random_any &&
            form_of(ask) == FORM_DENSE;
 }
 

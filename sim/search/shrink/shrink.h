@@ -36,7 +36,7 @@ struct shrink_options {
     uint64_t seed; /* 0: the file fails without one */
     const struct guest *const *guests;
     uint32_t guest_count;
-    const char *const *guards; /* see struct random_maker; may be NULL */
+    const char *const *guards; /* see struct random_generator; may be NULL */
     bool may_grow;             /* prefer explicit faults, even if the result is longer */
     bool generated;    /* the scenario is a random world, so it should pass without its faults */
     bool own_workload; /* see struct nearby_rules */

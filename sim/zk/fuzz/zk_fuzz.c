@@ -179,7 +179,7 @@ static const struct random_purpose purposes[ZK_FUZZ_PROFILES] = {
     [ZK_FUZZ_RECONFIG] = {0, "reconfig", "no reconfiguration was requested"},
     [ZK_FUZZ_SASL] = {0, "identity", "no SASL login was checked"}};
 
-const struct random_maker zk_fuzz = {
+const struct random_generator zk_fuzz = {
     .profiles = profile_names,
     .purposes = purposes,
     .usual = ZK_FUZZ_ALL,

@@ -25,6 +25,6 @@ enum zk_fuzz_profile {
     ZK_FUZZ_PROFILES
 };
 
-extern const struct random_maker zk_fuzz;
+extern const struct random_generator zk_fuzz;
 
 #endif

@@ -385,7 +385,7 @@ void fuzz_write_faults(void *context);
 void fuzz_write_end(void *context);
 /* The ending of a theme that is not exact. */
 void fuzz_write_calm_end(struct fuzz *fuzz);
-/* See random_maker.write_recovery. */
+/* See random_generator.write_recovery. */
 void fuzz_write_recovery(const struct scenario *scenario, struct bytes *out);
 /* If the server refuses to start with its files, it gets an empty disk. */
 void fuzz_put_refusal(struct fuzz *fuzz, uint64_t server);
