@@ -74,43 +74,43 @@ uint32_t kind_order_place(const struct kind_order *order, uint32_t kind)
 
 /* ---- choosing a form ---- */
 
-static const struct fault_form *forms_of(const struct fault_wish *wish, uint32_t kind)
+static const struct fault_form *forms_of(const struct fault_filter *filter, uint32_t kind)
 {
     const struct fault_form *own;
 
-    if (kind >= FAULT_KINDS || !kind_set_has(wish->kinds, kind)) {
+    if (kind >= FAULT_KINDS || !kind_set_has(filter->kinds, kind)) {
         return NULL;
     }
-    own = wish->overrides == NULL ? NULL : wish->overrides[kind];
+    own = filter->overrides == NULL ? NULL : filter->overrides[kind];
     for (const struct fault_form *form = own; form != NULL && form->uses != 0; form++) {
-        if ((form->uses & wish->use) != 0) {
+        if ((form->uses & filter->use) != 0) {
             return own;
         }
     }
     return fault_kinds[kind].forms;
 }
 
-static uint64_t weight_of(const struct fault_wish *wish, const struct fault_form *form)
+static uint64_t weight_of(const struct fault_filter *filter, const struct fault_form *form)
 {
-    if ((form->uses & wish->use) == 0 ||
-        (wish->without != NULL && strstr(form->words, wish->without) != NULL)) {
+    if ((form->uses & filter->use) == 0 ||
+        (filter->without != NULL && strstr(form->words, filter->without) != NULL)) {
         return 0;
     }
     return form->weight == 0 ? 1 : form->weight;
 }
 
 /* Adds up the weights, and returns the form at which their sum exceeds `limit`. */
-static struct fault_choice walk(const struct fault_wish *wish, uint64_t limit, uint64_t *sum)
+static struct fault_choice walk(const struct fault_filter *filter, uint64_t limit, uint64_t *sum)
 {
-    const uint32_t count = wish->order == NULL ? FAULT_KINDS : wish->order->count;
+    const uint32_t count = filter->order == NULL ? FAULT_KINDS : filter->order->count;
 
     *sum = 0;
     for (uint32_t i = 0; i < count; i++) {
-        const uint32_t kind = wish->order == NULL ? i : wish->order->kinds[i];
+        const uint32_t kind = filter->order == NULL ? i : filter->order->kinds[i];
 
-        for (const struct fault_form *form = forms_of(wish, kind); form != NULL && form->uses != 0;
-             form++) {
-            *sum += weight_of(wish, form);
+        for (const struct fault_form *form = forms_of(filter, kind);
+             form != NULL && form->uses != 0; form++) {
+            *sum += weight_of(filter, form);
             if (*sum > limit) {
                 return (struct fault_choice){kind, form};
             }
@@ -119,10 +119,10 @@ static struct fault_choice walk(const struct fault_wish *wish, uint64_t limit, u
     return (struct fault_choice){0};
 }
 
-struct fault_choice fault_choose(struct draws *draws, const struct fault_wish *wish)
+struct fault_choice fault_choose(struct draws *draws, const struct fault_filter *filter)
 {
     uint64_t sum;
-    const struct fault_choice none = walk(wish, UINT64_MAX, &sum);
+    const struct fault_choice none = walk(filter, UINT64_MAX, &sum);
 
-    return sum == 0 ? none : walk(wish, draws_below(draws, sum), &sum);
+    return sum == 0 ? none : walk(filter, draws_below(draws, sum), &sum);
 }

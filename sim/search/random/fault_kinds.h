@@ -121,7 +121,7 @@ struct kind_order {
 struct kind_order kind_order_make(const uint8_t *first, uint32_t count, kind_set known);
 uint32_t kind_order_place(const struct kind_order *order, uint32_t kind);
 
-struct fault_wish {
+struct fault_filter {
     enum fault_use use;
     kind_set kinds;
     const char *without; /* a placeholder that the world cannot fill; may be NULL */
@@ -133,6 +133,6 @@ struct fault_choice {
     uint32_t kind;
     const struct fault_form *form; /* NULL: none fits, and no value was drawn */
 };
-struct fault_choice fault_choose(struct draws *draws, const struct fault_wish *wish);
+struct fault_choice fault_choose(struct draws *draws, const struct fault_filter *filter);
 
 #endif

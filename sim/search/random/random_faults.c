@@ -5,9 +5,9 @@
 
 static void put_fault(struct world *world, uint32_t kind, uint64_t at_ms)
 {
-    const struct fault_wish wish = {USE_SCATTERED, kind_set_of(kind),
-                                    .without = world->processes > 1 ? NULL : "<link>"};
-    const struct fault_form *form = fault_choose(&world->draws, &wish).form;
+    const struct fault_filter filter = {USE_SCATTERED, kind_set_of(kind),
+                                        .without = world->processes > 1 ? NULL : "<link>"};
+    const struct fault_form *form = fault_choose(&world->draws, &filter).form;
     const uint64_t left_ms = world->faults_end_ms - at_ms;
 
     if (form == NULL) {

@@ -284,7 +284,7 @@ void random_put_until(struct world *world, uint64_t until_ms, uint64_t nth)
 struct fault_choice random_choose_fault(struct world *world, enum fault_use use, kind_set kinds)
 {
     return fault_choose(&world->draws,
-                        &(struct fault_wish){use, world->drawn & kinds, .order = &world->order});
+                        &(struct fault_filter){use, world->drawn & kinds, .order = &world->order});
 }
 
 void random_put_fault(struct world *world, const struct fault_form *form, uint64_t for_ms)

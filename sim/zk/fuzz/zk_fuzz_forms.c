@@ -79,8 +79,8 @@ static bool put_single_error(struct fuzz *fuzz, uint32_t kind)
 
 void fuzz_put_scattered(struct fuzz *fuzz, uint32_t kind, uint64_t at_ms)
 {
-    const struct fault_wish wish = {USE_SCATTERED, kind_set_of(kind), .overrides = overrides};
-    const struct fault_form *form = fault_choose(&fuzz->draws, &wish).form;
+    const struct fault_filter filter = {USE_SCATTERED, kind_set_of(kind), .overrides = overrides};
+    const struct fault_form *form = fault_choose(&fuzz->draws, &filter).form;
 
     if (form == NULL) {
         return;
@@ -98,10 +98,10 @@ void fuzz_put_scattered(struct fuzz *fuzz, uint32_t kind, uint64_t at_ms)
 
 struct fault_choice fuzz_draw_aimed(struct fuzz *fuzz, kind_set kinds, bool has_client)
 {
-    const struct fault_wish wish = {USE_CHAINED, kinds, .without = has_client ? NULL : "<client>",
-                                    .overrides = overrides};
+    const struct fault_filter filter = {
+        USE_CHAINED, kinds, .without = has_client ? NULL : "<client>", .overrides = overrides};
 
-    return fault_choose(&fuzz->draws, &wish);
+    return fault_choose(&fuzz->draws, &filter);
 }
 
 void fuzz_put_aimed(struct fuzz *fuzz, struct fault_choice fault, uint64_t lasts_ms)
