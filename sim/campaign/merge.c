@@ -350,7 +350,7 @@ static void take_member(struct span key, const struct json_value *value,
     } else if (span_is(key, "known")) {
         take_known(value, &report->known);
     } else if (span_is(key, "search")) {
-        hardness_read(value, &report->hardness);
+        search_effort_read(value, &report->search_effort);
     } else if (span_is(key, "assertions")) {
         cli_assertions_read(value, &report->assertions);
     } else if (span_is(key, "probes")) {
@@ -389,7 +389,7 @@ static void merge_add(struct campaign_report *sum, const struct campaign_report 
     evidence_join(&sum->evidence, &report->evidence);
     obligations_join(&sum->obligations, &report->obligations);
     assertions_join(&sum->assertions, &report->assertions);
-    if (!hardness_join(&sum->hardness, &report->hardness)) {
+    if (!search_effort_join(&sum->search_effort, &report->search_effort)) {
         sum->warned = true;
         cli_error("warning", "the calibration runs of the shards differ, so a seed gives different "
                              "worlds on their machines; replay a finding from its saved file");

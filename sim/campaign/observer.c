@@ -246,8 +246,8 @@ static void count_outage(struct observer *observer, uint32_t server, uint64_t en
 {
     const uint64_t failover_ms = observer->known == NULL ? 0 : observer->known->failover_ms;
 
-    observer->hardness.outages++;
-    observer->hardness.long_outages +=
+    observer->search_effort.outages++;
+    observer->search_effort.long_outages +=
         failover_ms > 0 && end_us >= observer->out_us[server] + 1000 * failover_ms;
     observer->out_us[server] = 0;
 }
@@ -287,7 +287,7 @@ static void on_state(void *context, uint32_t process, uint32_t state)
     update(observer, process);
     if (state < guest->state_count && strcmp(guest->states[state].name, "leading") == 0 &&
         !is_of_ensemble(observer, process)) {
-        observer->hardness.leader_changes +=
+        observer->search_effort.leader_changes +=
             observer->leader != SIM_NONE && observer->leader != process;
         observer->leader = process;
         if (observer->of_zookeeper && observer->learned != NULL && process != observer->victim) {
@@ -353,8 +353,8 @@ static void count_trigger(struct observer *observer, const struct scn_line *line
 
     for (uint32_t i = 0; i < observer->known->kind_count; i++) {
         if (span_contains(text, observer->known->kinds[i].words)) {
-            observer->hardness.faults[i]++;
-            observer->hardness.tried[i] |=
+            observer->search_effort.faults[i]++;
+            observer->search_effort.tried[i] |=
                 (uint16_t)(observer->known->kinds[i].faults & 1u << fault);
         }
     }

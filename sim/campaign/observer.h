@@ -10,7 +10,7 @@
 #define OBSERVED_MAX   64u /* servers */
 #define FILE_KINDS_MAX (EVENT_KINDS_MAX / 6)
 
-struct hardness {
+struct search_effort {
     uint64_t outages, long_outages; /* the second have outlasted a failover */
     uint64_t leader_changes;
     uint32_t faults[EVENT_KINDS_MAX]; /* the triggers that fired, by calibration->kinds */
@@ -21,7 +21,7 @@ struct observer {
     struct run_viewer viewer;        /* for run_options */
     const struct calibration *known; /* may be NULL */
     struct calibration *learned;     /* NULL unless this is a calibration run */
-    struct hardness hardness;
+    struct search_effort search_effort;
 
     struct run *whole;
     struct guest_run *run;

@@ -297,8 +297,8 @@ static void print_closing(const struct campaign_report *report,
                               .worlds = report->worlds,
                               .failed = report->found,
                               .known = known_worlds(&report->known),
-                              .pairs = hardness_pairs(&report->hardness).all,
-                              .pairs_tried = hardness_pairs(&report->hardness).tried,
+                              .pairs = search_effort_pairs(&report->search_effort).all,
+                              .pairs_tried = search_effort_pairs(&report->search_effort).tried,
                               .interrupted = stop_asked(),
                               .next = buffer};
     struct text next;
@@ -399,7 +399,7 @@ void campaign_report_take(struct campaign_report *report, const struct campaign_
         memcpy(report->unseen[outcome->unseen_bit], outcome->unseen, sizeof(outcome->unseen));
     }
     campaign_byzantine_take(&report->byzantine, outcome);
-    hardness_add(&report->hardness, &outcome->hardness);
+    search_effort_add(&report->search_effort, &outcome->search_effort);
     report->worlds++;
     report->events += outcome->events;
     report->messages += outcome->messages;
@@ -549,7 +549,7 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
     cli_print_isolation(stdout, &report->evidence);
     cli_print_checks_off(stdout, campaign_guest(), &report->evidence);
     if (probes || report->found == 0) {
-        hardness_print(&report->hardness, COUNT(report, SURVIVED), probes);
+        search_effort_print(&report->search_effort, COUNT(report, SURVIVED), probes);
     }
     print_unjudged_hangs(report);
     cli_commands_print(stdout, &report->assertions, &report->evidence);
@@ -705,7 +705,7 @@ void campaign_report_json(const struct campaign_report *report)
     }
     json_list_end(&json);
     json_known(&json, &report->known);
-    hardness_json(&json, &report->hardness);
+    search_effort_json(&json, &report->search_effort);
     cli_assertions_json(&json, &report->assertions);
     campaign_probes_json(&json, report->probes);
     json_warnings(&json, report);

@@ -5,8 +5,8 @@
 
 #include "base/json.h"
 #include "sim/campaign/byzantine.h"
-#include "sim/campaign/hardness.h"
 #include "sim/campaign/others.h"
+#include "sim/campaign/search_effort.h"
 #include "sim/campaign/settings.h"
 #include "sim/programs/layer/assertions.h"
 
@@ -53,7 +53,7 @@ struct campaign_report {
     bool timed_out;   /* the time limit ended a range of seeds before `next` */
     uint64_t next;    /* the lowest seed that was not run */
     struct campaign_byzantine byzantine;
-    struct hardness_report hardness;
+    struct search_effort_report search_effort;
     bool warned;
     bool noted;    /* only the first note is printed, since most worlds would repeat it */
     uint64_t seen; /* see struct campaign_outcome */

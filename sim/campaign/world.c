@@ -438,7 +438,7 @@ static bool play_at(const struct world_options *ask, struct bytes *text,
     observer_init(&observer, ask, how.learned);
     stop_play(run, &options, &report);
     observer_finish(&observer, run, report.sim_us);
-    outcome->hardness = observer.hardness;
+    outcome->search_effort = observer.search_effort;
     take_report(scenario, &report, outcome);
     take_obligations(ask, run, &report, &outcome->obligations);
     for (uint32_t i = 0;

@@ -64,7 +64,7 @@ struct campaign_outcome {
     uint32_t only;     /* CAMPAIGN_ROW_SEVERAL, unless this is the finding of one of the trials */
     uint8_t effects[CAMPAIGN_ROWS]; /* enum campaign_effect */
     struct evidence evidence;
-    struct hardness hardness; /* only after a calibration */
+    struct search_effort search_effort; /* only after a calibration */
     struct run_story story;
     struct assertions assertions;
     struct obligations obligations; /* of a world that has passed */

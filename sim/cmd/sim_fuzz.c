@@ -423,7 +423,7 @@ int cli_fuzz_campaign(const struct campaign_settings *settings)
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&campaign.text, &heap.mem);
     campaign_options_print(settings, campaign.report.world, sizeof(campaign.report.world));
-    hardness_begin(&campaign.report.hardness, settings);
+    search_effort_begin(&campaign.report.search_effort, settings);
     run_worlds(&campaign);
     result = campaign.error != CLI_OK && campaign.report.worlds == 0 ? campaign.error
                                                                      : conclude_campaign(&campaign);

@@ -1,10 +1,10 @@
-#include "sim/campaign/hardness.h"
+#include "sim/campaign/search_effort.h"
 
 #include "base/bits.h"
 #include "base/mem.h"
 #include "sim/report/evidence.h"
 
-static void take_options(struct hardness_report *report, const struct scenario *world)
+static void take_options(struct search_effort_report *report, const struct scenario *world)
 {
     const struct scn_arg *survives = scenario_cluster_option(world, "survives");
     uint32_t nodes = 0;
@@ -22,7 +22,8 @@ static void take_options(struct hardness_report *report, const struct scenario *
     report->lacks_survives = !survives->given && world->guest->service != NULL && nodes > 1;
 }
 
-void hardness_begin(struct hardness_report *report, const struct campaign_settings *settings)
+void search_effort_begin(struct search_effort_report *report,
+                         const struct campaign_settings *settings)
 {
     const struct calibration_result *calibration = settings->calibration;
     struct world_options ask = settings->ask;
@@ -53,7 +54,7 @@ void hardness_begin(struct hardness_report *report, const struct campaign_settin
     bytes_drop(&text);
 }
 
-void hardness_add(struct hardness_report *report, const struct hardness *more)
+void search_effort_add(struct search_effort_report *report, const struct search_effort *more)
 {
     report->sum.outages += more->outages;
     report->sum.long_outages += more->long_outages;
@@ -64,7 +65,7 @@ void hardness_add(struct hardness_report *report, const struct hardness *more)
     }
 }
 
-bool hardness_join(struct hardness_report *sum, const struct hardness_report *more)
+bool search_effort_join(struct search_effort_report *sum, const struct search_effort_report *more)
 {
     bool same = sum->failover_ms == more->failover_ms && sum->event_count == more->event_count;
 
@@ -75,11 +76,11 @@ bool hardness_join(struct hardness_report *sum, const struct hardness_report *mo
     for (uint32_t i = 0; same && i < sum->event_count; i++) {
         same = strcmp(sum->events[i], more->events[i]) == 0;
     }
-    hardness_add(sum, &more->sum);
+    search_effort_add(sum, &more->sum);
     return same || more->calibration_runs == 0;
 }
 
-struct pair_coverage hardness_pairs(const struct hardness_report *report)
+struct pair_coverage search_effort_pairs(const struct search_effort_report *report)
 {
     struct pair_coverage coverage = {0};
 
@@ -92,9 +93,9 @@ struct pair_coverage hardness_pairs(const struct hardness_report *report)
 
 /* ---- text ---- */
 
-static void print_outages(const struct hardness_report *report)
+static void print_outages(const struct search_effort_report *report)
 {
-    const struct hardness *sum = &report->sum;
+    const struct search_effort *sum = &report->sum;
 
     printf("calibration: ");
     if (report->failover_ms > 0) {
@@ -143,7 +144,7 @@ static void print_heading(uint32_t columns)
     printf("event\n");
 }
 
-static void print_events(const struct hardness_report *report)
+static void print_events(const struct search_effort_report *report)
 {
     uint32_t hit = 0;
     uint32_t columns = 0;
@@ -164,7 +165,7 @@ static void print_events(const struct hardness_report *report)
     }
 }
 
-void hardness_print(const struct hardness_report *report, uint64_t survived, bool all)
+void search_effort_print(const struct search_effort_report *report, uint64_t survived, bool all)
 {
     if (report->calibration_runs == 0) {
         return;
@@ -211,7 +212,7 @@ static void read_pairs(const struct json_value *event, uint16_t *pairs, uint16_t
     }
 }
 
-void hardness_json(struct json *json, const struct hardness_report *report)
+void search_effort_json(struct json *json, const struct search_effort_report *report)
 {
     if (report->calibration_runs == 0) {
         return;
@@ -226,8 +227,8 @@ void hardness_json(struct json *json, const struct hardness_report *report)
     json_put_bool(json, "has_leader", report->has_leader);
     json_put_bool(json, "has_survives", report->has_survives);
     json_put_bool(json, "lacks_survives", report->lacks_survives);
-    json_put_u64(json, "pairs", hardness_pairs(report).all);
-    json_put_u64(json, "pairs_tried", hardness_pairs(report).tried);
+    json_put_u64(json, "pairs", search_effort_pairs(report).all);
+    json_put_u64(json, "pairs_tried", search_effort_pairs(report).tried);
     json_put_list(json, "events");
     for (uint32_t i = 0; i < report->event_count; i++) {
         json_put_map(json, NULL);
@@ -240,7 +241,7 @@ void hardness_json(struct json *json, const struct hardness_report *report)
     json_map_end(json);
 }
 
-void hardness_read(const struct json_value *object, struct hardness_report *report)
+void search_effort_read(const struct json_value *object, struct search_effort_report *report)
 {
     const struct json_value events = json_member(object, "events");
     const struct json_value cpu = json_member(object, "calibration_cpu_seconds");
