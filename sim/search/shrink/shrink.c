@@ -65,7 +65,7 @@ struct measured {
     bool at_end;   /* see struct shrink */
     uint64_t calm_us;
     bool by_checker;
-    struct shrink_course *course; /* NULL: not wanted */
+    struct line_outcomes *outcomes; /* NULL: not wanted */
 };
 
 /* The number of actions about which the guest has warned, such as `forgive` of a running server. */
@@ -139,8 +139,8 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
         *signature = (struct shrink_signature){.result = RUN_GOOD};
         return;
     }
-    if (into != NULL && into->course != NULL && shrink->traits.runs_are_costly) {
-        shrink_course_play(run, options, &report, into->course);
+    if (into != NULL && into->outcomes != NULL && shrink->traits.runs_are_costly) {
+        line_outcomes_play(run, options, &report, into->outcomes);
     } else {
         run_play(run, &options, &report);
     }
@@ -283,7 +283,7 @@ void shrink_restore(struct shrink *shrink, const struct shrink_stage *stage)
     (void)shrink_line(shrink, 0); /* parses the text */
     if (shrink->parsed != NULL) {
         play(shrink, shrink->parsed, &(struct shrink_signature){0},
-             &(struct measured){.course = shrink->course}, 0);
+             &(struct measured){.outcomes = shrink->outcomes}, 0);
     }
 }
 
@@ -334,7 +334,7 @@ bool shrink_judge(struct shrink *shrink, const struct shrink_text *text, bool ex
     const uint64_t longest_us = limit_us(shrink);
     struct scenario *scenario = shrink_parse(shrink, shrink_join(shrink, text));
     struct shrink_signature signature = {.result = RUN_GOOD};
-    struct measured measured = {.course = &trial->course};
+    struct measured measured = {.outcomes = &trial->outcomes};
     /* If more lines do nothing, for example because their client was removed, it fails for another
      * reason. */
     bool same = scenario != NULL && warnings_of(scenario) <= shrink->warnings &&
@@ -380,7 +380,7 @@ void shrink_adopt(struct shrink *shrink, const struct shrink_text *text,
     shrink->report->runs = runs;
     shrink->until_us = trial->until_us;
     if (shrink->traits.runs_are_costly) {
-        *shrink->course = trial->course;
+        *shrink->outcomes = trial->outcomes;
         shrink->rotation += shrink->spare_rotation;
         shrink_describe_places(shrink);
     }
@@ -631,8 +631,8 @@ static bool begin(struct shrink *shrink, const struct shrink_options *options)
         mem_get_zero(&shrink->bump.mem, SCN_LINES_MAX * sizeof(shrink->spare.lines[0]));
     shrink->fitting.lines =
         mem_get_zero(&shrink->bump.mem, SCN_LINES_MAX * sizeof(shrink->fitting.lines[0]));
-    shrink->course = mem_get(&shrink->bump.mem, sizeof(*shrink->course));
-    return shrink->course != NULL && shrink->text.lines != NULL && shrink->spare.lines != NULL &&
+    shrink->outcomes = mem_get(&shrink->bump.mem, sizeof(*shrink->outcomes));
+    return shrink->outcomes != NULL && shrink->text.lines != NULL && shrink->spare.lines != NULL &&
            shrink->fitting.lines != NULL;
 }
 
@@ -693,7 +693,7 @@ static void unroll_faults(struct shrink *shrink, struct scenario *scenario, stru
 /* Run the given file to see how it fails; false if it does not. */
 static bool first_play(struct shrink *shrink, const struct scenario *scenario)
 {
-    struct measured measured = {.course = shrink->course};
+    struct measured measured = {.outcomes = shrink->outcomes};
 
     play(shrink, scenario, &shrink->signature, &measured, 0);
     shrink->report->runs++;

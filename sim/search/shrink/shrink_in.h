@@ -3,8 +3,8 @@
 #define SIM_SEARCH_SHRINK_SHRINK_IN_H
 
 #include "base/mem.h"
+#include "sim/search/shrink/line_outcomes.h"
 #include "sim/search/shrink/shrink.h"
-#include "sim/search/shrink/shrink_course.h"
 #include "sim/support/bump.h"
 #include "sim/world/file_system.h"
 
@@ -40,7 +40,7 @@ struct shrink_trial {
     struct shrink_report report;
     struct shrink_size size;
     uint64_t until_us;
-    struct shrink_course course; /* only with programs */
+    struct line_outcomes outcomes; /* only with programs */
 };
 
 /* A text that has failed, and to which the shrinker can return. */
@@ -89,7 +89,7 @@ struct shrink {
     /* By so many places the nodes have moved from the original to `text`, and from there to a
      * candidate of shrink_steps. */
     uint32_t rotation, spare_rotation;
-    struct shrink_course *course;     /* of `text`, only with programs */
+    struct line_outcomes *outcomes;   /* of `text`, only with programs */
     const struct shrink_stage *stage; /* the same */
     bool measures;                    /* see struct shrink_state */
     bool stop;

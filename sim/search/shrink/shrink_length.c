@@ -36,11 +36,11 @@ static void add_moved(struct shrink *shrink, uint32_t at, uint64_t time_us)
 static uint64_t due_us(struct shrink *shrink, uint32_t at)
 {
     const struct scn_line *line = shrink_line(shrink, at);
-    const uint64_t begin_us = shrink->course->lines[at].begin_us;
+    const uint64_t begin_us = shrink->outcomes->lines[at].begin_us;
 
-    return begin_us == COURSE_NEVER
-               ? COURSE_NEVER
-               : begin_us - shrink->course->origin_us + (line->kind == SCN_AT ? line->time_us : 0);
+    return begin_us == OUTCOMES_NEVER ? OUTCOMES_NEVER
+                                      : begin_us - shrink->outcomes->origin_us +
+                                            (line->kind == SCN_AT ? line->time_us : 0);
 }
 
 /* The lines that are due by this time, and then the ending that begins at the line `tail`. Without
@@ -91,7 +91,7 @@ static uint32_t find_tail(struct shrink *shrink)
 {
     for (uint32_t at = shrink->text.count; shrink->control && at-- > 0;) {
         if (shrink_heals_all(shrink_line(shrink, at)) && !shrink_line(shrink, at)->ending &&
-            due_us(shrink, at) != COURSE_NEVER) {
+            due_us(shrink, at) != OUTCOMES_NEVER) {
             return at;
         }
     }
@@ -104,13 +104,13 @@ void shrink_length(struct shrink *shrink)
     uint64_t length_us;
     uint32_t tail;
 
-    if (!shrink->by_checker || shrink->text.count > COURSE_LINES ||
-        shrink->until_us < shrink->course->origin_us) {
+    if (!shrink->by_checker || shrink->text.count > OUTCOMES_LINES ||
+        shrink->until_us < shrink->outcomes->origin_us) {
         return;
     }
     tail = find_tail(shrink);
     length_us = tail < shrink->text.count ? due_us(shrink, tail)
-                                          : shrink->until_us - shrink->course->origin_us;
+                                          : shrink->until_us - shrink->outcomes->origin_us;
     if (length_us <= 3ull * LEAST_US ||
         (!shrink->control && fails_until(shrink, INSTANT_US, tail))) {
         return;

@@ -26,17 +26,17 @@ struct guess {
 /* The line of the last crash, or disk error, of the blamed server by this time; else SCN_NONE. */
 static uint32_t last_fault(struct shrink *shrink, bool crash, uint64_t by_us)
 {
-    const struct course_line *seen = shrink->course->lines;
+    const struct line_outcome *seen = shrink->outcomes->lines;
     uint32_t last = SCN_NONE;
 
-    for (uint32_t at = 0; at < shrink->text.count && at < COURSE_LINES; at++) {
+    for (uint32_t at = 0; at < shrink->text.count && at < OUTCOMES_LINES; at++) {
         const struct scn_action *action = shrink_line(shrink, at)->action;
         const enum scn_fault fault =
             action == NULL || action->fault == NULL ? SCN_END : action->fault->fault;
         const bool is_error = fault == SCN_FULL || fault == SCN_EIO || fault == SCN_FAIL_FSYNC;
 
         if ((crash ? fault == SCN_CRASH : is_error) && !seen[at].idle &&
-            (seen[at].hits & shrink->course->blamed) != 0 && seen[at].fault_us <= by_us &&
+            (seen[at].hits & shrink->outcomes->blamed) != 0 && seen[at].fault_us <= by_us &&
             (last == SCN_NONE || seen[at].fault_us >= seen[last].fault_us)) {
             last = at;
         }
@@ -86,7 +86,7 @@ static void write_guess(void *context, uint32_t task)
     const struct guess *guess = context;
     struct shrink *shrink = guess->shrink;
     const struct span name = shrink->parsed->names[guess->servers[task % guess->server_count]].text;
-    const uint64_t wait_s = (shrink->until_us - shrink->course->symptom_us) / SECOND_US;
+    const uint64_t wait_s = (shrink->until_us - shrink->outcomes->symptom_us) / SECOND_US;
     char buffer[200];
     struct text line;
 
@@ -133,19 +133,20 @@ static bool try_servers(struct guess *guess)
 
 bool shrink_restart(struct shrink *shrink)
 {
-    const struct shrink_course *course = shrink->course;
-    struct guess guess = {.shrink = shrink, .crash = last_fault(shrink, true, course->symptom_us)};
+    const struct line_outcomes *outcomes = shrink->outcomes;
+    struct guess guess = {.shrink = shrink,
+                          .crash = last_fault(shrink, true, outcomes->symptom_us)};
     uint32_t count = 1;
 
-    if (shrink_needs_repairs(shrink) || !course->cannot_start || course->blamed == UINT64_MAX ||
-        guess.crash == SCN_NONE || shrink->text.count > COURSE_LINES) {
+    if (shrink_needs_repairs(shrink) || !outcomes->cannot_start || outcomes->blamed == UINT64_MAX ||
+        guess.crash == SCN_NONE || shrink->text.count > OUTCOMES_LINES) {
         return false;
     }
-    guess.error = last_fault(shrink, false, course->lines[guess.crash].fault_us);
+    guess.error = last_fault(shrink, false, outcomes->lines[guess.crash].fault_us);
     if (guess.error == SCN_NONE) {
         return false;
     }
-    guess.servers[0] = (uint32_t)__builtin_ctzll(course->blamed);
+    guess.servers[0] = (uint32_t)__builtin_ctzll(outcomes->blamed);
     for (uint32_t i = 0; i < shrink->parsed->name_count && count < SERVERS_MAX; i++) {
         if (shrink->parsed->names[i].kind == SCN_NAME_SERVER && i != guess.servers[0]) {
             guess.servers[count++] = i;
@@ -168,18 +169,18 @@ static bool may_lose_power(const struct scn_action *crash)
 /* The first power loss after that write, or else the last one before it; SCN_NONE without any. */
 static uint32_t suspect_power_loss(struct shrink *shrink)
 {
-    const struct shrink_course *course = shrink->course;
+    const struct line_outcomes *outcomes = shrink->outcomes;
     uint64_t least_us = UINT64_MAX;
     uint32_t suspect = SCN_NONE;
 
-    for (uint32_t at = 0; at < shrink->text.count && at < COURSE_LINES; at++) {
+    for (uint32_t at = 0; at < shrink->text.count && at < OUTCOMES_LINES; at++) {
         const struct scn_action *action = shrink_line(shrink, at)->action;
-        const uint64_t at_us = course->lines[at].fault_us;
-        const uint64_t rank_us =
-            at_us >= course->missed_us ? at_us - course->missed_us : 2 * course->symptom_us - at_us;
+        const uint64_t at_us = outcomes->lines[at].fault_us;
+        const uint64_t rank_us = at_us >= outcomes->missed_us ? at_us - outcomes->missed_us
+                                                              : 2 * outcomes->symptom_us - at_us;
 
         if (action != NULL && action->fault == &scn_verbs[SCN_CRASH] && may_lose_power(action) &&
-            at_us <= course->symptom_us && !course->lines[at].idle && rank_us < least_us) {
+            at_us <= outcomes->symptom_us && !outcomes->lines[at].idle && rank_us < least_us) {
             least_us = rank_us;
             suspect = at;
         }
@@ -193,7 +194,7 @@ static void write_loss(void *context, uint32_t task)
 {
     const struct guess *guess = context;
     struct shrink *shrink = guess->shrink;
-    const uint64_t hits = shrink->course->lines[guess->crash].hits;
+    const uint64_t hits = shrink->outcomes->lines[guess->crash].hits;
     static const char *const ending[] = {"at +0s verify", "within 60s await verified",
                                          "at +0s end"};
     char buffer[200];
@@ -216,7 +217,7 @@ bool shrink_lost_write(struct shrink *shrink)
     struct guess guess = {.shrink = shrink, .crash = suspect_power_loss(shrink)};
     uint32_t tasks = ARRAY_COUNT(crash_times);
 
-    if (!shrink->course->lost_write || shrink_needs_repairs(shrink) || guess.crash == SCN_NONE) {
+    if (!shrink->outcomes->lost_write || shrink_needs_repairs(shrink) || guess.crash == SCN_NONE) {
         return false;
     }
     tasks *= shrink->parsed->fuzz != NULL ? 2 : 1;
@@ -231,17 +232,17 @@ bool shrink_lost_write(struct shrink *shrink)
  * TCP's back-off can double it. */
 static uint64_t outage_at_symptom_us(struct shrink *shrink)
 {
-    const struct shrink_course *course = shrink->course;
+    const struct line_outcomes *outcomes = shrink->outcomes;
     uint64_t longest_us = 0;
 
-    for (uint32_t at = 0; at < shrink->text.count && at < COURSE_LINES; at++) {
+    for (uint32_t at = 0; at < shrink->text.count && at < OUTCOMES_LINES; at++) {
         const struct scn_action *action = shrink_line(shrink, at)->action;
         const enum scn_fault fault =
             action == NULL || action->fault == NULL ? SCN_END : action->fault->fault;
 
         if ((fault == SCN_CUT || fault == SCN_ISOLATE || fault == SCN_PARTITION) &&
-            !course->lines[at].idle && course->lines[at].fault_us <= course->symptom_us &&
-            course->symptom_us - course->lines[at].fault_us <= 2 * action->for_us &&
+            !outcomes->lines[at].idle && outcomes->lines[at].fault_us <= outcomes->symptom_us &&
+            outcomes->symptom_us - outcomes->lines[at].fault_us <= 2 * action->for_us &&
             action->for_us > longest_us) {
             longest_us = action->for_us;
         }

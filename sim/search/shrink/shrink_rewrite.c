@@ -21,7 +21,7 @@ struct writer {
     struct {
         bool kept, dropped; /* its action; neither if that had no effect */
         uint64_t for_us;    /* replaces its repair, unless it is 0 */
-    } lines[COURSE_LINES];
+    } lines[OUTCOMES_LINES];
     bool bound[SCN_NAMES_MAX]; /* by a line of the candidate */
     uint32_t rotation, seed_offset;
     bool keeps_tail;
@@ -39,11 +39,11 @@ static bool keeps_step(const struct writer *writer, uint32_t index)
 {
     const struct sequence_cut *cut = writer->cut;
     const struct sequence_step *steps = writer->sequence->steps;
-    const struct shrink_course *course = writer->shrink->course;
+    const struct line_outcomes *outcomes = writer->shrink->outcomes;
     const struct scn_action *action = shrink_line(writer->shrink, steps[index].line)->action;
 
     if (cut->only_blamed && action->fault != NULL &&
-        (course->lines[steps[index].line].hits & course->blamed) == 0) {
+        (outcomes->lines[steps[index].line].hits & outcomes->blamed) == 0) {
         return false;
     }
     /* A fixed program could not meet that expectation without this operation. */
@@ -66,10 +66,11 @@ static void choose_lines(struct writer *writer)
     for (uint32_t at = sequence->from; at < sequence->to; at++) {
         const struct scn_action *action = shrink_line(writer->shrink, at)->action;
 
-        writer->lines[at].kept = action != NULL && !shrink_breaks(action) &&
-                                 (at >= sequence->tail || action->fault == &scn_verbs[SCN_END]) &&
-                                 (writer->keeps_tail || (!writer->shrink->course->lines[at].idle &&
-                                                         !(fuses && shrink_repairs(action))));
+        writer->lines[at].kept =
+            action != NULL && !shrink_breaks(action) &&
+            (at >= sequence->tail || action->fault == &scn_verbs[SCN_END]) &&
+            (writer->keeps_tail ||
+             (!writer->shrink->outcomes->lines[at].idle && !(fuses && shrink_repairs(action))));
     }
     for (uint32_t i = 0; i < sequence->step_count; i++) {
         const struct sequence_step *step = &sequence->steps[i];
@@ -141,7 +142,7 @@ void shrink_describe_places(struct shrink *shrink)
 
 static uint64_t leader_number(const struct shrink *shrink, uint64_t at_us)
 {
-    const uint32_t name = shrink_course_leader(shrink->course, at_us);
+    const uint32_t name = line_outcomes_leader(shrink->outcomes, at_us);
 
     return name == SCN_NONE ? UINT64_MAX : node_number(shrink->parsed->names[name].text);
 }
@@ -167,7 +168,7 @@ static void choose_variant(struct writer *writer)
     writer->after_dropped = first > 0;
     /* Without a warm-up, the programs need the first wait to come up. */
     writer->gap_us =
-        writer->cut->form == SEQUENCE_ADAPTIVE && shrink->course->origin_us > 0 ? 0 : GAP_US;
+        writer->cut->form == SEQUENCE_ADAPTIVE && shrink->outcomes->origin_us > 0 ? 0 : GAP_US;
     if (early == UINT64_MAX || late == UINT64_MAX || variant % 3 == 2) {
         writer->rotation = first > 0 ? variant : 0;
         writer->seed_offset = variant;
@@ -198,7 +199,7 @@ static void put_time(struct writer *writer, const char *before, uint64_t time_us
 static void put_word(struct writer *writer, struct span word, bool binds)
 {
     const struct scenario *scenario = writer->shrink->parsed;
-    const uint32_t *bound = writer->shrink->course->bound;
+    const uint32_t *bound = writer->shrink->outcomes->bound;
     struct span node;
 
     for (uint32_t i = 0; i < scenario->name_count; i++) {
@@ -232,7 +233,7 @@ static void end_line(struct writer *writer)
 static void put_rest(struct writer *writer, uint32_t at, uint32_t first)
 {
     const struct scn_line *line = shrink_line(writer->shrink, at);
-    const uint64_t for_us = at < COURSE_LINES ? writer->lines[at].for_us : 0;
+    const uint64_t for_us = at < OUTCOMES_LINES ? writer->lines[at].for_us : 0;
     struct span text = writer->shrink->text.lines[at];
     size_t copied = line->tokens[first].column - 1;
 
@@ -297,7 +298,7 @@ static void put_head(struct writer *writer, uint32_t at)
 static bool is_needed(const struct writer *writer, uint32_t at)
 {
     const struct sequence *sequence = writer->sequence;
-    const struct shrink_course *course = writer->shrink->course;
+    const struct line_outcomes *outcomes = writer->shrink->outcomes;
     bool needed = !writer->after_dropped;
 
     if (sequence->done_us[at] == writer->shrink->until_us) {
@@ -305,7 +306,7 @@ static bool is_needed(const struct writer *writer, uint32_t at)
     }
     for (uint32_t i = 0; i < sequence->step_count && sequence->steps[i].line < at; i++) {
         needed = needed || (writer->lines[sequence->steps[i].line].kept &&
-                            sequence->steps[i].to_us > course->lines[at].begin_us);
+                            sequence->steps[i].to_us > outcomes->lines[at].begin_us);
     }
     return needed;
 }
@@ -313,7 +314,7 @@ static bool is_needed(const struct writer *writer, uint32_t at)
 /* The part of that wait which the candidate can do without. */
 static uint64_t spare_us(const struct writer *writer, uint32_t at, uint64_t took_us)
 {
-    const uint64_t symptom_us = writer->shrink->course->symptom_us;
+    const uint64_t symptom_us = writer->shrink->outcomes->symptom_us;
     const uint64_t done_us = writer->sequence->done_us[at];
 
     if (!is_needed(writer, at)) {
@@ -352,11 +353,11 @@ static bool keeps_head(const struct writer *writer, uint32_t at, bool acts, uint
         return true;
     }
     if (line->kind != SCN_WHEN && line->kind != SCN_WITHIN) {
-        return adapts && line->kind == SCN_ON && !writer->shrink->course->lines[at].idle &&
+        return adapts && line->kind == SCN_ON && !writer->shrink->outcomes->lines[at].idle &&
                is_next_action_kept(writer, at);
     }
     /* With the last wait, a candidate that does not get stuck ends at once. */
-    return done_us != COURSE_NEVER &&
+    return done_us != OUTCOMES_NEVER &&
            (adapts ? is_needed(writer, at) && spare_us(writer, at, took_us) == 0
                    : done_us == writer->shrink->until_us && took_us >= LONG_WAIT_US &&
                          !writer->cut->runs_out);
@@ -375,7 +376,7 @@ static void add_delay(struct writer *writer, uint32_t at, uint64_t took_us)
         took_us -= spare - kept_us;
         writer->gap_us -= kept_us;
     } else if (writer->cut->brief && took_us > LONG_WAIT_US &&
-               writer->sequence->done_us[at] < writer->shrink->course->symptom_us) {
+               writer->sequence->done_us[at] < writer->shrink->outcomes->symptom_us) {
         took_us = LONG_WAIT_US;
     }
     writer->delay_us += took_us;
@@ -386,7 +387,7 @@ static void put_block(struct writer *writer, uint32_t head, uint32_t end)
 {
     const uint64_t done_us = writer->sequence->done_us[head];
     const uint64_t took_us =
-        done_us == COURSE_NEVER ? 0 : done_us - writer->shrink->course->lines[head].begin_us;
+        done_us == OUTCOMES_NEVER ? 0 : done_us - writer->shrink->outcomes->lines[head].begin_us;
     bool acts = false;
     bool has_head;
 
@@ -430,7 +431,7 @@ static bool put_ending(struct writer *writer)
         }
         return false;
     }
-    writer->delay_us += last_us == COURSE_NEVER ? 0 : writer->shrink->until_us - last_us;
+    writer->delay_us += last_us == OUTCOMES_NEVER ? 0 : writer->shrink->until_us - last_us;
     if (writer->ends_itself) {
         writer->delay_us += writer->cut->form == SEQUENCE_ADAPTIVE ? GRACE_US : 0;
         put_delay(writer);

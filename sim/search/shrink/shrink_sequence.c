@@ -28,11 +28,11 @@ static void find_times(struct sequence *sequence)
     uint64_t next_us = shrink->until_us;
 
     for (uint32_t at = sequence->to; at-- > sequence->from;) {
-        const struct course_line *seen = &shrink->course->lines[at];
+        const struct line_outcome *seen = &shrink->outcomes->lines[at];
         const struct scn_line *line = shrink_line(shrink, at);
 
         next_us = seen->fault_us < next_us ? seen->fault_us : next_us;
-        sequence->done_us[at] = COURSE_NEVER;
+        sequence->done_us[at] = OUTCOMES_NEVER;
         if (seen->begin_us <= next_us) {
             sequence->done_us[at] = line->kind == SCN_AT && seen->begin_us + line->time_us < next_us
                                         ? seen->begin_us + line->time_us
@@ -66,7 +66,7 @@ static enum scn_fault repair_of(const struct scn_action *action)
 static bool end_steps(struct sequence *sequence, uint32_t at)
 {
     struct shrink *shrink = sequence->shrink;
-    const struct course_line *seen = shrink->course->lines;
+    const struct line_outcome *seen = shrink->outcomes->lines;
     bool any = false;
 
     for (uint32_t i = 0; i < sequence->step_count; i++) {
@@ -92,9 +92,9 @@ static void find_steps(struct sequence *sequence)
         const struct scn_action *action = shrink_line(shrink, at)->action;
         const uint64_t at_us = sequence->done_us[at];
 
-        if (action == NULL || at_us == COURSE_NEVER ||
-            (shrink_repairs(action) && end_steps(sequence, at)) || shrink->course->lines[at].idle ||
-            action->fault == &scn_verbs[SCN_END] ||
+        if (action == NULL || at_us == OUTCOMES_NEVER ||
+            (shrink_repairs(action) && end_steps(sequence, at)) ||
+            shrink->outcomes->lines[at].idle || action->fault == &scn_verbs[SCN_END] ||
             (at >= sequence->tail && !shrink_breaks(action))) {
             continue;
         }
@@ -102,7 +102,7 @@ static void find_steps(struct sequence *sequence)
             .line = at,
             .repair = SCN_NONE,
             .from_us = at_us,
-            .to_us = action->for_us == 0 && repair_of(action) != SCN_END ? COURSE_NEVER
+            .to_us = action->for_us == 0 && repair_of(action) != SCN_END ? OUTCOMES_NEVER
                                                                          : at_us + action->for_us};
     }
 }
@@ -155,7 +155,7 @@ bool sequence_read(struct sequence *sequence, uint32_t from)
     for (uint32_t at = from; at < sequence->to; at++) {
         const struct scn_line *line = shrink_line(shrink, at);
 
-        if (at >= COURSE_LINES || line->kind == SCN_EACH || line->ending ||
+        if (at >= OUTCOMES_LINES || line->kind == SCN_EACH || line->ending ||
             shrink_is_guarded(shrink, at)) {
             return false;
         }
@@ -164,5 +164,5 @@ bool sequence_read(struct sequence *sequence, uint32_t from)
     find_times(sequence);
     find_steps(sequence);
     find_episodes(sequence);
-    return shrink->text.count < SCN_LINES_MAX - COURSE_LINES;
+    return shrink->text.count < SCN_LINES_MAX - OUTCOMES_LINES;
 }

@@ -13,14 +13,15 @@ struct sequence {
     uint32_t from, to; /* its lines */
     uint32_t tail;     /* the line that heals everything before the final checks, or else `to` */
     bool is_main;      /* the run may end with it */
-    uint64_t done_us[COURSE_LINES]; /* by line: when its wait ended, or COURSE_NEVER */
+    uint64_t done_us[OUTCOMES_LINES]; /* by line: when its wait ended, or OUTCOMES_NEVER */
     struct sequence_step {
         uint32_t line;
         uint32_t repair; /* the line that has ended it, or SCN_NONE */
         uint64_t from_us, to_us;
-    } steps[COURSE_LINES];
+    } steps[OUTCOMES_LINES];
     uint32_t step_count;
-    uint32_t episodes[COURSE_LINES]; /* their first steps; no fault lasts from one into the next */
+    uint32_t
+        episodes[OUTCOMES_LINES]; /* their first steps; no fault lasts from one into the next */
     uint32_t episode_count;
 };
 

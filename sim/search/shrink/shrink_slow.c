@@ -45,7 +45,7 @@ static uint64_t outage_us(const struct scn_action *action)
 
 static bool is_idle(const struct shrink *shrink, uint32_t at)
 {
-    return at < COURSE_LINES && shrink->course->lines[at].idle;
+    return at < OUTCOMES_LINES && shrink->outcomes->lines[at].idle;
 }
 
 /* A line stays if a later one of its sequence has had an effect, unless it is a mere action. */
@@ -70,12 +70,12 @@ static void put_sequence(struct shrink *shrink, uint32_t from, uint32_t count)
 /* An outage that found no target, such as a leader, may find one in a world with fewer faults. */
 static void spare_outages(struct shrink *shrink)
 {
-    for (uint32_t at = 0; at < shrink->text.count && at < COURSE_LINES; at++) {
+    for (uint32_t at = 0; at < shrink->text.count && at < OUTCOMES_LINES; at++) {
         const struct scn_line *line = shrink_line(shrink, at);
 
         if (line->kind == SCN_AT && !line->relative && line->time_us < shrink->until_us &&
             line->action != NULL && line->action->fault != NULL && outage_us(line->action) > 0) {
-            shrink->course->lines[at].idle = false;
+            shrink->outcomes->lines[at].idle = false;
         }
     }
 }
@@ -131,7 +131,7 @@ static struct unit sequence_at(struct shrink *shrink, uint32_t at)
 
         unit.acts = unit.acts || (action != NULL && action->fault == NULL);
         if (action != NULL && shrink_breaks(action)) {
-            unit.hits |= i < COURSE_LINES ? shrink->course->lines[i].hits : UINT64_MAX;
+            unit.hits |= i < OUTCOMES_LINES ? shrink->outcomes->lines[i].hits : UINT64_MAX;
             unit.breaks = true;
         }
         if (action != NULL && action->fault != NULL && outage_us(action) > unit.outage_us) {
@@ -190,7 +190,7 @@ static struct span without_end(struct shrink *shrink, uint32_t at)
     struct span text = shrink->text.lines[at];
 
     /* A failure at the very end of the run would only move with it. */
-    if (line->kind == SCN_RUN && shrink->until_us < shrink->course->origin_us + line->time_us) {
+    if (line->kind == SCN_RUN && shrink->until_us < shrink->outcomes->origin_us + line->time_us) {
         return shrink_run_line(shrink, shrink->until_us + shrink->grace_us);
     }
     if (line->action != NULL && line->action->fault != NULL && outage_us(line->action) > 0 &&
@@ -282,16 +282,16 @@ static void add_cut(struct step *step, uint64_t cut)
 /* Only the faults before the first symptom, and if possible only those of the blamed server. */
 static void keep_suspects(struct step *step)
 {
-    const struct shrink_course *course = step->shrink->course;
+    const struct line_outcomes *outcomes = step->shrink->outcomes;
     uint64_t late = 0;
     uint64_t others = 0;
 
     for (uint32_t i = 0; i < step->fault_count; i++) {
         const struct unit *unit = &step->units[i];
 
-        if (unit->breaks && course->origin_us + unit->at_us > course->symptom_us) {
+        if (unit->breaks && outcomes->origin_us + unit->at_us > outcomes->symptom_us) {
             late |= bits(i, i + 1);
-        } else if (unit->hits != 0 && (unit->hits & course->blamed) == 0) {
+        } else if (unit->hits != 0 && (unit->hits & outcomes->blamed) == 0) {
             others |= bits(i, i + 1);
         }
     }

@@ -117,7 +117,7 @@ static bool settle(struct steps *steps)
 
 static struct sequence_cut whole(enum sequence_form form)
 {
-    return (struct sequence_cut){.kept = {{0, COURSE_LINES}}, .form = form};
+    return (struct sequence_cut){.kept = {{0, OUTCOMES_LINES}}, .form = form};
 }
 
 /* ---- episodes ---- */
@@ -128,7 +128,7 @@ static uint32_t steps_to_symptom(const struct steps *steps)
     uint32_t count = sequence->step_count;
 
     while (steps->trusts_symptom && count > 0 &&
-           sequence->steps[count - 1].from_us > sequence->shrink->course->symptom_us) {
+           sequence->steps[count - 1].from_us > sequence->shrink->outcomes->symptom_us) {
         count--;
     }
     return count;
@@ -137,12 +137,12 @@ static uint32_t steps_to_symptom(const struct steps *steps)
 /* Does one of these steps aim at the blamed server, or with `others`, only at other servers? */
 static bool aims(const struct sequence *sequence, uint32_t from, uint32_t to, bool others)
 {
-    const struct shrink_course *course = sequence->shrink->course;
+    const struct line_outcomes *outcomes = sequence->shrink->outcomes;
 
     for (uint32_t i = from; i < to; i++) {
-        const uint64_t hits = course->lines[sequence->steps[i].line].hits;
+        const uint64_t hits = outcomes->lines[sequence->steps[i].line].hits;
 
-        if (hits != 0 && ((hits & course->blamed) == 0) == others) {
+        if (hits != 0 && ((hits & outcomes->blamed) == 0) == others) {
             return true;
         }
     }
@@ -194,7 +194,7 @@ static bool offer_any_episode(struct steps *steps, struct sequence_cut cut)
     uint32_t exposing = cut.kept[1].to;
 
     if (sequence->tail == sequence->to ||
-        sequence->done_us[sequence->tail] > sequence->shrink->course->symptom_us) {
+        sequence->done_us[sequence->tail] > sequence->shrink->outcomes->symptom_us) {
         return false;
     }
     while (exposing > 0 && sequence->steps[exposing - 1].line > sequence->tail) {
@@ -211,7 +211,7 @@ static bool offer_loss(struct steps *steps, struct sequence_cut cut, uint32_t la
     uint32_t episode = 0;
 
     while (episode < last && sequence->steps[sequence->episodes[episode + 1]].from_us <=
-                                 sequence->shrink->course->missed_us) {
+                                 sequence->shrink->outcomes->missed_us) {
         episode++;
     }
     if (episode == last) {
@@ -327,7 +327,7 @@ static void remove_steps(struct steps *steps, struct sequence_cut cut, uint32_t 
         for (uint32_t to = end; to > 0; to = cut.kept[0].to) {
             cut.kept[0].to = to > size ? to - size : 0;
             cut.kept[1].from = to;
-            cut.kept[1].to = COURSE_LINES;
+            cut.kept[1].to = OUTCOMES_LINES;
             offer(steps, cut);
         }
         end = settle(steps) ? steps->adopted.kept[0].to : 0;
@@ -404,7 +404,7 @@ bool shrink_steps(struct shrink *shrink, uint32_t from)
     /* Any wait may be what a correct program needs for its deadline, unless an ending follows. */
     if (shrink_needs_repairs(shrink) &&
         (steps->sequence.tail == steps->sequence.to ||
-         steps->sequence.done_us[steps->sequence.tail] == COURSE_NEVER)) {
+         steps->sequence.done_us[steps->sequence.tail] == OUTCOMES_NEVER)) {
         return true;
     }
     steps->sequence.is_main = true;
