@@ -11,6 +11,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -110,7 +111,7 @@ static void map_place(struct map *map, uint64_t home, uint64_t key, void *value)
 static void map_move(struct map *map)
 {
     uint64_t capacity = map->mask / 2 + 1;
-    uint64_t end = map->moved + MAP_MOVE_STEP < capacity ? map->moved + MAP_MOVE_STEP : capacity;
+    uint64_t end = MIN(map->moved + MAP_MOVE_STEP, capacity);
 
     for (; map->moved < end; map->moved++) {
         struct map_slot *slot = &map->old[map->moved];
@@ -131,7 +132,7 @@ static void map_zero(struct map *map)
 {
     uint64_t capacity = (map->mask + 1) * 2;
     uint64_t left = capacity - map->zeroed;
-    uint64_t part = left < MAP_ZERO_STEP ? left : MAP_ZERO_STEP;
+    uint64_t part = MIN(left, MAP_ZERO_STEP);
 
     memset(map->next + map->zeroed, 0, (size_t)part * sizeof(*map->next));
     map->zeroed += part;

@@ -1,6 +1,7 @@
 #include "base/mem.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #include <string.h>
 
@@ -51,7 +52,7 @@ void *mem_grow(struct mem *mem, void *at, size_t size_old, size_t size_new)
     if (fresh == NULL || at == NULL) {
         return fresh;
     }
-    memcpy(fresh, at, size_old < size_new ? size_old : size_new);
+    memcpy(fresh, at, MIN(size_old, size_new));
     mem_put(mem, at, size_old);
     return fresh;
 }

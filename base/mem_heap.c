@@ -1,4 +1,5 @@
 #include "base/mem.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 
@@ -6,7 +7,7 @@ static void *mem_heap_get(struct mem *mem, size_t size)
 {
     (void)mem;
     /* Below 16 bytes an allocator may align to 8 only. */
-    return malloc(size < 16 ? 16 : size);
+    return malloc(MAX(size, 16));
 }
 
 static void mem_heap_put(struct mem *mem, void *at, size_t size)

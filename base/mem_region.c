@@ -8,6 +8,7 @@
  * pointer has reached the end, a larger free block is split instead. */
 #include "base/ensure.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 #include <string.h>
 
@@ -120,8 +121,7 @@ static void *region_cut(struct mem_region *region, uint32_t kind)
 static void region_guard(struct mem_region *region, size_t from, size_t len)
 {
     if (from < region->size) {
-        REGION_POISON((uint8_t *)region + from,
-                      len < region->size - from ? len : region->size - from);
+        REGION_POISON((uint8_t *)region + from, MIN(len, region->size - from));
     }
 }
 

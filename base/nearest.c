@@ -1,10 +1,11 @@
 #include "base/nearest.h"
+#include "base/minmax.h"
 
 #define NEAR_WORD_MAX 40u
 
 static uint32_t least(uint32_t a, uint32_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 uint32_t nearest_distance(struct span a, struct span b)
@@ -112,7 +113,7 @@ uint32_t nearest_index(const char *words, struct span word)
 
 bool nearest_found(const struct nearest *near)
 {
-    size_t len = near->word.len > near->best.len ? near->word.len : near->best.len;
+    size_t len = MAX(near->word.len, near->best.len);
 
     return near->best.len > 0 && near->distance <= len / 3 + 1 && near->distance < len;
 }

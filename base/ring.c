@@ -1,6 +1,7 @@
 #include "base/ring.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -51,7 +52,7 @@ static bool ring_widen(struct ring *ring)
     while (sequence != ring->tail) {
         uint64_t until_wrap = ring->room - (sequence & (ring->room - 1));
         uint64_t left = ring->tail - sequence;
-        uint64_t run = until_wrap < left ? until_wrap : left;
+        uint64_t run = MIN(until_wrap, left);
 
         memcpy(ring_slot(&wider, sequence), ring_slot(ring, sequence),
                (size_t)run * ring->item_size);

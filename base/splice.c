@@ -1,6 +1,7 @@
 #include "base/splice.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 struct span spliced_part(const struct spliced *message, uint32_t index)
 {
@@ -41,6 +42,6 @@ void spliced_put(const struct spliced *message, size_t skip, struct bytes *out)
         if (skip < part.len) {
             bytes_raw(out, part.at + skip, part.len - skip);
         }
-        skip -= skip < part.len ? skip : part.len;
+        skip -= MIN(skip, part.len);
     }
 }

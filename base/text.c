@@ -1,6 +1,7 @@
 #include "base/text.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 /* Digits of UINT64_MAX. */
 #define TEXT_DIGITS_MAX 20u
@@ -15,7 +16,7 @@ void text_init(struct text *text, char *at, size_t capacity)
 void text_span(struct text *text, struct span span)
 {
     size_t left = text->room - 1 - text->len;
-    size_t len = span.len < left ? span.len : left;
+    size_t len = MIN(span.len, left);
 
     if (len < span.len) {
         text->cut = true;

@@ -12,6 +12,7 @@
  *                  them: the slowest transaction, the slowest piece (which delays a server's
  *                  step), and the same transactions without an image */
 #include "base/codec/sums.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "bench/bench.h"
 #include "tree/image.h"
@@ -168,7 +169,7 @@ static void measure_files(struct bench *bench)
         ns[3] = read_and_sum(chunk, true);
         ns[4] = load(bench, chunk, true);
         for (uint32_t i = 0; i < FIGURES; i++) {
-            least[i] = ns[i] < least[i] ? ns[i] : least[i];
+            least[i] = MIN(ns[i], least[i]);
         }
     }
     (void)unlink(NAME);
@@ -219,7 +220,7 @@ static struct pauses disturb(struct bench *bench, uint64_t nodes, bool image, ui
             apply(bench, OP_SET_DATA, rand_below(&rand, nodes));
             start = bench_cpu_ns() - start;
             pauses.txn_ns += start;
-            pauses.worst_txn = start > pauses.worst_txn ? start : pauses.worst_txn;
+            pauses.worst_txn = MAX(start, pauses.worst_txn);
         }
         pauses.txns += TURN;
         if (image) {
@@ -229,7 +230,7 @@ static struct pauses disturb(struct bench *bench, uint64_t nodes, bool image, ui
             must(image_write(writer, &piece, IMAGE_PIECE, &done) == ERR_OK,
                  "cannot write the snapshot");
             start = bench_cpu_ns() - start;
-            pauses.worst_piece = start > pauses.worst_piece ? start : pauses.worst_piece;
+            pauses.worst_piece = MAX(start, pauses.worst_piece);
         }
     }
     image_writer_drop(writer);

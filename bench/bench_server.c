@@ -12,6 +12,7 @@
  * sizes: the cost of requests in trees of 10^3 to 10^7 znodes, with one directory per 1,000. Znodes
  * are created and deleted in order, and read and set at random. Each line has: znodes, operation,
  * ns of CPU time per request, requests per second, and the cost relative to the smallest tree. */
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "bench/bench.h"
 #include "protocol/server/server.h"
@@ -124,7 +125,7 @@ static void step(struct bench *bench, struct input in)
     fx_clear(&bench->fx);
     server_ops.step(bench->server, &in, &bench->fx);
     start = bench_cpu_ns() - start;
-    bench->longest_ns = start > bench->longest_ns ? start : bench->longest_ns;
+    bench->longest_ns = MAX(start, bench->longest_ns);
     must(!bench->fx.failed, "out of memory");
     bench->expired = 0;
     carry_out(bench);
@@ -240,7 +241,7 @@ static uint64_t serve(struct bench *bench, const struct load *load, uint64_t fro
         uint64_t replies = bench->replies;
         uint64_t start;
 
-        some = end - from < some ? end - from : some;
+        some = MIN(end - from, some);
         for (uint64_t i = 0; i < some; i++) {
             ask_for(bench, load, (uint32_t)(i / OUTSTANDING), from + i);
         }
@@ -397,7 +398,7 @@ static void measure_size(struct bench *bench, uint64_t znodes, uint64_t ns[SIZE_
     load.rand = NULL;
     load.type = OP_DELETE;
     for (uint64_t i = 0; i < znodes; i += 1000) {
-        ns[SIZE_DELETE] += serve(bench, &load, i + 1, i + 1000 < znodes ? i + 1000 : znodes);
+        ns[SIZE_DELETE] += serve(bench, &load, i + 1, MIN(i + 1000, znodes));
         ns[SIZE_DELETE] += serve(bench, &load, i, i + 1);
     }
 }

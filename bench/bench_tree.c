@@ -16,6 +16,7 @@
  *   bytes                 overhead beyond name and data: requested, and used by the allocator
  *
  * Small trees are built many times. */
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "bench/bench.h"
 #include "tree/tree.h"
@@ -199,7 +200,7 @@ static void read_node(struct bench *bench, struct reads *reads, struct span path
 static void read_batch(struct bench *bench, struct reads *reads, bool together)
 {
     for (uint64_t i = 0; i < BATCH; i += TOGETHER) {
-        uint64_t end = i + TOGETHER < BATCH ? i + TOGETHER : BATCH;
+        uint64_t end = MIN(i + TOGETHER, BATCH);
 
         if (together) {
             tree_prefetch(bench->tree, reads->paths + i, (uint32_t)(end - i));
@@ -220,7 +221,7 @@ static void find_batch(struct bench *bench, const struct reads *reads)
 static void measure_reads(struct bench *bench, uint64_t nodes)
 {
     struct reads *reads = malloc(sizeof(*reads));
-    uint64_t batches = (nodes < READS ? nodes : READS) / BATCH;
+    uint64_t batches = MIN(nodes, READS) / BATCH;
     uint64_t ns[3] = {0, 0, 0};
     struct rand rand;
 
@@ -273,9 +274,9 @@ static void measure_worst(struct bench *bench, uint64_t nodes)
         bench->count = 0;
         bytes_clear(&bench->bytes);
         for (uint32_t k = 0; k < WORST; k++) {
-            uint64_t less = worst[k] < ns ? worst[k] : ns;
+            uint64_t less = MIN(worst[k], ns);
 
-            worst[k] = worst[k] < ns ? ns : worst[k];
+            worst[k] = MAX(worst[k], ns);
             ns = less;
         }
     }
@@ -318,7 +319,7 @@ static void run(uint64_t nodes)
     measure(&bench, "set", OP_SET_DATA, nodes);
     measure(&bench, "set-together", OP_SET_DATA, nodes);
     measure(&bench, "delete", OP_DELETE, nodes);
-    measure_worst(&bench, nodes < WORST_MAX ? nodes : WORST_MAX);
+    measure_worst(&bench, MIN(nodes, WORST_MAX));
     tree_drop(bench.tree);
     tree_result_drop(&bench.result);
     bytes_drop(&bench.bytes);

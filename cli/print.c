@@ -1,6 +1,7 @@
 #include "cli/print.h"
 
 #include "base/codec/sums.h"
+#include "base/minmax.h"
 #include "base/text.h"
 
 #include <errno.h>
@@ -17,7 +18,7 @@ void print_base64(FILE *out, struct span data)
     size_t size;
 
     for (size_t at = 0; at < data.len; at += size) { /* 66 bytes: whole base64 groups */
-        size = data.len - at < 66 ? data.len - at : 66;
+        size = MIN(data.len - at, 66);
         fwrite(text, 1, sums_base64(span_make(data.at + at, size), text), out);
     }
 }
@@ -66,7 +67,7 @@ void print_path(FILE *out, struct span path)
 
 void print_data(FILE *out, struct txn_data data, size_t max)
 {
-    size_t shown = data.span.len < max ? data.span.len : max;
+    size_t shown = MIN(data.span.len, max);
 
     if (data.is_null) {
         fputs("null", out);

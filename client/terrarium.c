@@ -1,6 +1,7 @@
 #include "client/terrarium.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "client/terrarium_state.h"
 #include "live/kerberos/kerberos.h"
 #include "protocol/recipes/recipes.h"
@@ -229,7 +230,7 @@ static int wait_code(enum terrarium_state state, bool reopen)
 
 int terrarium_wait_connected(struct terrarium *client, int timeout_ms)
 {
-    struct timespec deadline = deadline_in(timeout_ms < 0 ? 0 : timeout_ms);
+    struct timespec deadline = deadline_in(MAX(timeout_ms, 0));
     int code;
 
     pthread_mutex_lock(&client->lock);

@@ -1,6 +1,7 @@
 #include "client/terrarium_recipes.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "client/terrarium_state.h"
 #include "protocol/recipes/recipes.h"
 
@@ -81,7 +82,7 @@ static int recipe_make(struct terrarium *client, const struct terrarium_recipe_r
     struct recipe_ask ask = {
         .op = recipe_op(request->recipe),
         .owner = request->owner,
-        .wait_ms = request->wait_ms == 0 ? -1 : (request->wait_ms < 0 ? 0 : request->wait_ms),
+        .wait_ms = request->wait_ms == 0 ? -1 : MAX(request->wait_ms, 0),
         .hold_ms = request->hold_ms,
         .number = request->number,
         .curator = request->curator,

@@ -1,5 +1,6 @@
 /* terrarium_reply.c - converts a response to a struct terrarium_reply that owns its memory. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "client/terrarium_state.h"
 
 #include <stdlib.h>
@@ -27,7 +28,7 @@ static void *reply_get(struct reply_block *block, size_t size)
 
     size = (size + sizeof(max_align_t) - 1) / sizeof(max_align_t) * sizeof(max_align_t);
     if (chunk == NULL || chunk->room - chunk->len < size) {
-        size_t capacity = size > CHUNK_BYTES ? size : CHUNK_BYTES;
+        size_t capacity = MAX(size, CHUNK_BYTES);
 
         chunk = malloc(sizeof *chunk + capacity);
         if (chunk == NULL) {

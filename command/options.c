@@ -1,4 +1,5 @@
 /* options.c - parses the options of a command, and prints its help. */
+#include "base/minmax.h"
 #include "base/nearest.h"
 #include "command/command.h"
 
@@ -120,7 +121,7 @@ static void help_usage(FILE *out, const char *usage)
 static void help_options(const struct cli_command *command, uint64_t shown, FILE *out)
 {
     for (uint32_t i = 0; i < command->option_count; i++) {
-        if ((shown >> (i < 63 ? i : 63) & 1) != 0) {
+        if ((shown >> MIN(i, 63) & 1) != 0) {
             help_option(out, &command->options[i]);
         }
     }

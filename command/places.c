@@ -1,4 +1,5 @@
 #include "command/places.h"
+#include "base/minmax.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +15,7 @@ static bool own_folder(char folder[PATH_MAX])
     ssize_t len = readlink(SELF, folder, PATH_MAX - 1);
     char *slash;
 
-    folder[len < 0 ? 0 : len] = 0;
+    folder[MAX(len, 0)] = 0;
     slash = strrchr(folder, '/');
     if (slash != NULL) {
         *slash = 0;

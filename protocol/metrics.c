@@ -1,6 +1,7 @@
 #include "protocol/metrics.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #include <string.h>
 
@@ -54,7 +55,7 @@ uint64_t metric_spread_percentile(const struct metric_spread *spread, uint32_t p
         seen += spread->steps[step];
         if (seen >= rank && seen > 0) {
             uint64_t value = metric_step_value(step);
-            uint64_t least = value > spread->summary.min ? value : spread->summary.min;
+            uint64_t least = MAX(value, spread->summary.min);
 
             /* If this is the last non-empty bucket, it contains the maximum, which is known
              * exactly. */

@@ -5,6 +5,7 @@
  * still filtered by its list, and an image that is being written may still need it. */
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "tree/acl.h"
 
 /* In bytes; far above what one message can hold. */
@@ -23,7 +24,7 @@ static size_t acl_entry_size(size_t len)
 {
     size_t size = offsetof(struct acl_entry, raw) + len;
 
-    return size < sizeof(struct acl_entry) ? sizeof(struct acl_entry) : size;
+    return MAX(size, sizeof(struct acl_entry));
 }
 
 static void acl_entry_free(struct acl_table *table, struct acl_entry *entry)

@@ -1,6 +1,7 @@
 #include "tree/tree.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "tree/digest.h"
 #include "tree/path.h"
 #include "tree/quota.h"
@@ -429,7 +430,7 @@ void tree_prefetch(const struct tree *tree, const struct span *paths, uint32_t c
     const struct node *nodes[TREE_PREFETCH];
 
     while (count > 0) {
-        uint32_t some = count < TREE_PREFETCH ? count : TREE_PREFETCH;
+        uint32_t some = MIN(count, TREE_PREFETCH);
 
         for (uint32_t i = 0; i < some; i++) {
             hashes[i] = index_hash(&tree->index, path_canonical(paths[i]));

@@ -3,6 +3,7 @@
 #include "base/ensure.h"
 #include "base/hash.h"
 #include "base/list.h"
+#include "base/minmax.h"
 #include "base/sorted.h"
 #include "tree/index.h"
 #include "tree/path.h"
@@ -186,7 +187,7 @@ static size_t watch_place_size(size_t path_len)
 {
     size_t size = offsetof(struct watch_place, path) + path_len;
 
-    return size < sizeof(struct watch_place) ? sizeof(struct watch_place) : size;
+    return MAX(size, sizeof(struct watch_place));
 }
 
 static void watch_free_place(struct watch_table *table, struct watch_place *place)

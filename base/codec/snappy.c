@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 /* A magic number and two 4-byte versions. The header recurs in concatenated streams. */
 #define HEADER_BYTES 16u
@@ -168,7 +169,7 @@ static enum err snappy_collect(struct unsnappy *unsnappy, struct span *input, bo
             return err;
         }
         more = need - unsnappy->packed.len;
-        more = more < input->len ? more : input->len;
+        more = MIN(more, input->len);
         bytes_raw(&unsnappy->packed, input->at, more);
         *input = span_make(input->at + more, input->len - more);
         if (unsnappy->packed.failed) {
@@ -206,7 +207,7 @@ enum err unsnappy_next(struct unsnappy *unsnappy, struct span *packed, uint8_t *
     *len = 0;
     while (err == ERR_OK && *len < size && whole) {
         size_t left = unsnappy->plain.len - unsnappy->given;
-        size_t part = left < size - *len ? left : size - *len;
+        size_t part = MIN(left, size - *len);
 
         if (part > 0) {
             memcpy(buffer + *len, unsnappy->plain.at + unsnappy->given, part);

@@ -1,6 +1,7 @@
 #include "base/codec/sums.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #include <libdeflate.h>
 #include <openssl/evp.h>
@@ -103,7 +104,7 @@ size_t sums_base64(struct span span, char *out)
 
     out[0] = '\0';
     while (span.len > 0) {
-        size_t part = span.len < SUMS_BASE64_PART ? span.len : SUMS_BASE64_PART;
+        size_t part = MIN(span.len, SUMS_BASE64_PART);
         int len = EVP_EncodeBlock((unsigned char *)out + written, span.at, (int)part);
 
         ENSURE(len > 0);

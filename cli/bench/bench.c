@@ -1,6 +1,7 @@
 /* bench.c - the options of `terrarium bench`, and its exit code. */
 #include "cli/bench/bench_in.h"
 
+#include "base/minmax.h"
 #include "base/quantity.h"
 #include "cli/cli.h"
 #include "cli/shell/shell_keys.h"
@@ -191,7 +192,7 @@ static bool read_numbers(given_options given, struct study *study)
     plan->run_us = (uint64_t)seconds * 1000000;
     plan->warm_us = (uint64_t)warm * 1000000;
     plan->rate = rate;
-    plan->threads = plan->threads < plan->sessions ? plan->threads : plan->sessions;
+    plan->threads = MIN(plan->threads, plan->sessions);
     plan->outstanding = given[OPTION_HISTORY] && !given[OPTION_OUTSTANDING] ? 1 : plan->outstanding;
     if (given[OPTION_SWEEP] &&
         (!quantity_read_time(span_text(given[OPTION_SWEEP]), false, &bound_us) || bound_us <= 0)) {

@@ -4,6 +4,7 @@
 #include "cli/bench/bench_in.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "cli/bench_script.h" /* by CMake: bench_script has the bytes of bench.gp */
 #include "cli/cli.h"
 #include "command/files.h"
@@ -149,7 +150,7 @@ static void put_script(FILE *out, const struct study *study, bool svg)
         put_seconds(out, shown, system);
         put_kills(out, shown, system);
         errors = errors || shown->result.errors > 0;
-        gap_us = shown->result.gap_us > gap_us ? shown->result.gap_us : gap_us;
+        gap_us = MAX(shown->result.gap_us, gap_us);
         killed = killed || shown->result.kills > 0;
     }
     fprintf(out, "name1 = '%s'\nname2 = '%s'\n", study->systems[0].name,

@@ -1,6 +1,7 @@
 /* bench_study.c - runs the measurements: alternating rounds, and sweeps over the rate. */
 #include "cli/bench/bench_in.h"
 
+#include "base/minmax.h"
 #include "cli/bench/load/bench_history.h"
 
 #include <signal.h>
@@ -174,7 +175,7 @@ static bool system_start(struct study *study, uint32_t index)
         uint32_t busy = plan.size <= 4096 ? 1000 / plan.sessions : 0;
 
         plan.rate = 0;
-        plan.outstanding = plan.outstanding > busy ? plan.outstanding : busy;
+        plan.outstanding = MAX(plan.outstanding, busy);
     }
     plan.kill_every = 0;
     return load_system(study, index, &plan, &ignored);
@@ -266,7 +267,7 @@ uint64_t study_outage_us(const struct measurement *measurement, uint32_t index)
     for (uint32_t i = 0; i < measurement->second_count; i++) {
         uint64_t gap_us = measurement->seconds[i].gap_us;
 
-        longest_us = gap_us > longest_us ? gap_us : longest_us;
+        longest_us = MAX(gap_us, longest_us);
         outage_us = i >= index && i < end && gap_us > outage_us ? gap_us : outage_us;
     }
     return end == measurement->second_count && measurement->result.gap_us > longest_us

@@ -1,6 +1,7 @@
 #include "cli/link/blocking_client.h"
 
 #include "base/bytes.h"
+#include "base/minmax.h"
 #include "base/step.h"
 #include "cli/link/blocking_socket.h"
 #include "command/command.h"
@@ -424,8 +425,7 @@ bool blocking_client_await(struct blocking_client *link, uint32_t wait_ms, bool 
                     (end_us - now_us) / 1000000);
             slow_us = UINT64_MAX;
         }
-        (void)blocking_client_turn(
-            link, -1, (int)(((slow_us < end_us ? slow_us : end_us) - now_us + 999) / 1000));
+        (void)blocking_client_turn(link, -1, (int)((MIN(slow_us, end_us) - now_us + 999) / 1000));
     }
     return link->state == BLOCKING_CLIENT_CONNECTED;
 }

@@ -1,5 +1,6 @@
 #include "cli/server/apache_compare.h"
 
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "cli/server/apache_keys.h"
 #include "cli/server/check.h"
@@ -9,7 +10,7 @@
 #include <string.h>
 
 #define PREFIX      "zookeeper."
-#define SHOWN(span) (int)((span).len < 100 ? (span).len : 100), (const char *)(span).at
+#define SHOWN(span) (int)MIN((span).len, 100), (const char *)(span).at
 
 struct compare_setting {
     struct span name; /* as written */

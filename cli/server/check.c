@@ -1,5 +1,6 @@
 #include "cli/server/check.h"
 
+#include "base/minmax.h"
 #include "cli/cli.h"
 #include "cli/server/server_sasl.h"
 
@@ -74,7 +75,7 @@ void check_warning(struct check *check, uint32_t line, const char *format, ...)
 
 void check_copy(char *buffer, size_t size, struct span span)
 {
-    size_t len = span.len < size - 1 ? span.len : size - 1;
+    size_t len = MIN(span.len, size - 1);
 
     if (len > 0) {
         memcpy(buffer, span.at, len);

@@ -1,6 +1,7 @@
 /* check_data.c - detects logs and snapshots that end before syncedZxid, as a restored copy does.
  *
  * It reads only the newest log. `terrarium recover` loads all of the data. */
+#include "base/minmax.h"
 #include "cli/server/check.h"
 #include "command/files.h"
 #include "protocol/store/store_log.h"
@@ -104,7 +105,7 @@ static int64_t data_last_zxid(struct check *check)
     while (last == 0 && (log = check_newest_file(check->config.log_dir, "log.", log)) >= 0) {
         last = data_log_end(check, log);
     }
-    return snapshot > last ? snapshot : last;
+    return MAX(snapshot, last);
 }
 
 /* A member ignores a mark that another program has outdated (store_mark_load). */

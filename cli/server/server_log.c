@@ -1,5 +1,6 @@
 #include "cli/server/server_log.h"
 
+#include "base/minmax.h"
 #include "base/text.h"
 #include "cli/server/server_audit.h"
 #include "cli/server/server_away.h"
@@ -476,7 +477,7 @@ static const char *server_faulty_text(const struct effect *trace, char buffer[SE
 {
     enum reason reason = reason_of(trace->bytes);
     struct span sentence = reason_text(reason);
-    size_t from = sentence.len + 2 < trace->bytes.len ? sentence.len + 2 : trace->bytes.len;
+    size_t from = MIN(sentence.len + 2, trace->bytes.len);
     int len = (int)(trace->bytes.len - from);
 
     snprintf(buffer, SERVER_TRACE_MAX,

@@ -1,5 +1,6 @@
 #include "cli/server/server_peer_login.h"
 
+#include "base/minmax.h"
 #include "base/text.h"
 #include "protocol/reason.h"
 #include "protocol/trace.h"
@@ -11,7 +12,7 @@ const char *server_peer_login_text(const struct effect *trace, char *buffer, siz
     enum reason reason = reason_of(trace->bytes);
     struct span sentence = reason_text(reason);
     struct span all = trace->bytes; /* "sentence: connection[: more]", already escaped */
-    size_t from = sentence.len + 2 < all.len ? sentence.len + 2 : all.len;
+    size_t from = MIN(sentence.len + 2, all.len);
     size_t to = from;
     struct text text;
 

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "cli/shell/shell.h"
 
 #include <errno.h>
@@ -280,7 +281,7 @@ const char *shell_edit_line(struct shell_edit *edit)
         return NULL;
     }
     len = strcspn(text, "\r\n");
-    len = len < sizeof edit->text - 1 ? len : sizeof edit->text - 1;
+    len = MIN(len, sizeof edit->text - 1);
     memcpy(edit->text, text, len);
     edit->text[len] = '\0';
     if (strspn(edit->text, " \t") < len && !edit_is_secret(edit->text) &&

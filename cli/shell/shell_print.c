@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "cli/shell/shell.h"
 
 #include <inttypes.h>
@@ -83,7 +84,7 @@ void shell_print_hex(struct span data)
            "         |  0  1  2  3  4  5  6  7  8  9  a  b  c  d  e  f |\n%s\n",
            rule);
     for (size_t row = 0; row < data.len; row += 16) {
-        size_t count = data.len - row < 16 ? data.len - row : 16;
+        size_t count = MIN(data.len - row, 16);
         char letters[17] = "";
 
         printf("|%08zx|", row);

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "cli/cli.h"
 #include "command/json.h"
 #include "sim/cmd/commands.h"
@@ -122,7 +123,7 @@ static void history_drop(struct check_text *text)
 
 static void print_findings(const struct check_run *run, const struct zk_check_report *report)
 {
-    uint32_t shown = report->finding_count < CHECK_SHOWN ? report->finding_count : CHECK_SHOWN;
+    uint32_t shown = MIN(report->finding_count, CHECK_SHOWN);
 
     for (uint32_t i = 0; i < shown; i++) {
         const struct zk_check_finding *finding = &report->findings[i];

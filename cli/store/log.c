@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "cli/cli.h"
 #include "cli/print.h"
 #include "cli/store/log_copy.h"
@@ -172,7 +173,7 @@ static void log_show(struct log_file *file, const struct log_record *record)
         log_complain(file, record->offset, why);
     }
     file->first = file->count == 0 ? record->zxid : file->first;
-    file->last = record->zxid > file->last ? record->zxid : file->last;
+    file->last = MAX(record->zxid, file->last);
     file->count++;
     if (file->view->quiet) {
         return;

@@ -1,5 +1,6 @@
 #include "cli/store/recover.h"
 
+#include "base/minmax.h"
 #include "cli/cli.h"
 #include "cli/print.h"
 #include "cli/server/server_text.h"
@@ -354,7 +355,7 @@ static int64_t recover_newest(const struct recover_place *place, const char *pre
         const char *name = place->files[i].name;
         int64_t zxid = strncmp(name, prefix, len) == 0 ? strtoll(name + len, NULL, 16) : -1;
 
-        newest = zxid > newest ? zxid : newest;
+        newest = MAX(zxid, newest);
     }
     return newest;
 }

@@ -1,5 +1,6 @@
 #include "cli/store/recover.h"
 
+#include "base/minmax.h"
 #include "cli/cli.h"
 #include "command/files.h"
 #include "live/os/owner.h"
@@ -216,7 +217,7 @@ uint32_t recover_last_set(const struct recover_place *place)
     for (uint32_t i = 0; i < place->count; i++) {
         uint32_t number = aside_parse(span_text(place->files[i].name), NULL);
 
-        last = number > last ? number : last;
+        last = MAX(number, last);
     }
     return last;
 }
@@ -239,7 +240,7 @@ static bool files_pass(int in, const char *from, int out, const char *to, uint64
     static uint8_t buffer[1 << 20];
 
     while (len > 0) {
-        ssize_t got = read(in, buffer, len < sizeof buffer ? len : sizeof buffer);
+        ssize_t got = read(in, buffer, MIN(len, sizeof buffer));
 
         if (got == 0) {
             cli_error(from, "the file ended before its size; check the file system, and that no "

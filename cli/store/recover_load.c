@@ -1,6 +1,7 @@
 #include "cli/store/recover.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/ring.h"
 #include "base/strings.h"
 #include "cli/cli.h"
@@ -59,7 +60,7 @@ static enum err load_read(struct load *load, const struct effect *effect, struct
     if (effect->offset >= file->keep) {
         return ERR_OK;
     }
-    len = len < file->keep - effect->offset ? len : file->keep - effect->offset;
+    len = MIN(len, file->keep - effect->offset);
     bytes_clear(&load->piece);
     fd = open(recover_path(load->place, file), O_RDONLY | O_CLOEXEC);
     if (fd < 0 || !bytes_reserve(&load->piece, len)) {

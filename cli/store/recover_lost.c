@@ -1,6 +1,7 @@
 #include "cli/store/recover.h"
 
 #include "base/codec/sums.h"
+#include "base/minmax.h"
 #include "protocol/store/history.h"
 #include "protocol/store/store_log.h"
 
@@ -121,12 +122,12 @@ void recover_scan_lost(const struct recover_place *place, int64_t last_zxid,
     for (uint32_t i = 0; i < place->count; i++) {
         int64_t label = (int64_t)lost_zxid_of(&place->files[i], "snapshot.");
 
-        lost->known = label > lost->known ? label : lost->known;
+        lost->known = MAX(label, lost->known);
     }
     if (recover_read_mark(place, &mark) && mark.zxid > lost->known) {
         lost->known = mark.zxid;
     }
-    lost->known = lost->last > lost->known ? lost->last : lost->known;
+    lost->known = MAX(lost->last, lost->known);
     lost->missing = UINT64_MAX; /* the length of an epoch is unknown */
     if (zxid_epoch(lost->known) == zxid_epoch(last_zxid)) {
         lost->missing = (uint64_t)(lost->known - last_zxid) - lost->readable;

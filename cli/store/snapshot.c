@@ -1,4 +1,5 @@
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/text.h"
 #include "cli/cli.h"
 #include "cli/print.h"
@@ -187,7 +188,7 @@ static int64_t last_zxid(const struct snapshot_view *view, const struct snapshot
     int64_t zxid = tree_zxid(file->tree);
 
     if (view->apache) {
-        return file->newest > file->zxid ? file->newest : file->zxid;
+        return MAX(file->newest, file->zxid);
     }
     return file->has_digest && file->digest_zxid > zxid ? file->digest_zxid : zxid;
 }
@@ -215,8 +216,8 @@ static int64_t newest_zxid(const struct tree *tree)
     int64_t newest = 0;
 
     for (const struct node *node = root; node != NULL; node = tree_next(root, node)) {
-        newest = node->mzxid > newest ? node->mzxid : newest;
-        newest = node_pzxid(node) > newest ? node_pzxid(node) : newest;
+        newest = MAX(node->mzxid, newest);
+        newest = MAX(node_pzxid(node), newest);
     }
     return newest;
 }
@@ -309,9 +310,8 @@ static enum err feed(struct snapshot_reader *reader, const struct snapshot_file 
 
 static enum err finish(struct snapshot_reader *reader, struct snapshot_file *file)
 {
-    enum err err = reader->image == NULL
-                       ? ERR_SHORT
-                       : snapshot_reader_end(reader, file->zxid < 0 ? 0 : file->zxid);
+    enum err err =
+        reader->image == NULL ? ERR_SHORT : snapshot_reader_end(reader, MAX(file->zxid, 0));
 
     if (err == ERR_OK) {
         file->has_digest = image_reader_digest(reader->image, &file->digest_zxid, &file->digest);

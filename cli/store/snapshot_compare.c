@@ -1,4 +1,5 @@
 /* snapshot_compare.c - reports the subtrees whose size differs between two snapshots. */
+#include "base/minmax.h"
 #include "base/text.h"
 #include "cli/print.h"
 #include "cli/store/snapshot_sizes.h"
@@ -19,7 +20,7 @@ struct compare {
 
 static int compare_paths(struct span a, struct span b)
 {
-    int order = memcmp(a.at, b.at, a.len < b.len ? a.len : b.len);
+    int order = memcmp(a.at, b.at, MIN(a.len, b.len));
 
     return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
 }

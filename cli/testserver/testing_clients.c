@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "cli/testserver/testing_line.h"
 
 #include <stdio.h>
@@ -70,7 +71,7 @@ uint64_t testing_client_send(struct testing *testing, const struct testing_conn 
 
         if (covers(testing, link, conn, way)) {
             testing_fault_fire(testing, link->fault);
-            delay_us = link->delay_us > delay_us ? link->delay_us : delay_us;
+            delay_us = MAX(link->delay_us, delay_us);
         }
     }
     return delay_us;

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "cli/testserver/testing_rules.h"
 #include "protocol/wire/wire_client.h"
 #include "sim/world/door.h"
@@ -91,7 +92,7 @@ static void mark_closing(struct testing *testing, struct testing_conn *conn)
 {
     uint32_t waits = conn->request_count + (conn->opened || conn->closing ? 0 : 1);
 
-    testing->waiting -= waits < testing->waiting ? waits : testing->waiting;
+    testing->waiting -= MIN(waits, testing->waiting);
     conn->request_count = 0;
     conn->closing = true;
 }

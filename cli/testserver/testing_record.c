@@ -1,5 +1,6 @@
 #include "base/list.h"
 #include "base/map.h"
+#include "base/minmax.h"
 #include "cli/testserver/testing.h"
 #include "command/command.h"
 #include "protocol/wire/wire_client.h"
@@ -426,7 +427,7 @@ void testing_timeline_begin(struct testing *testing, uint64_t at_us)
 static void tell(struct testing *testing, struct span line)
 {
     testing_timeline_begin(testing, sim_now(testing->sim));
-    bytes_raw(&testing->story, line.at, line.len < STORY_WIDTH ? line.len : STORY_WIDTH);
+    bytes_raw(&testing->story, line.at, MIN(line.len, STORY_WIDTH));
     bytes_u8(&testing->story, '\n');
 }
 

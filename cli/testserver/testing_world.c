@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "cli/testserver/testing.h"
 #include "command/command.h"
 #include "command/files.h"
@@ -340,7 +341,7 @@ int64_t testing_newest(const struct testing *testing)
         if (self != NULL) {
             server_get_view(self, &view);
         }
-        newest = view.last_zxid > newest ? view.last_zxid : newest;
+        newest = MAX(view.last_zxid, newest);
     }
     return newest;
 }
@@ -379,7 +380,7 @@ static uint64_t skip_step(const struct testing *testing)
     for (uint32_t i = 0; i < testing->session_count; i++) {
         uint64_t quarter_us = (uint64_t)testing->sessions[i].timeout_ms * 250;
 
-        step_us = quarter_us < step_us ? quarter_us : step_us;
+        step_us = MIN(quarter_us, step_us);
     }
     return step_us;
 }
@@ -396,7 +397,7 @@ void testing_world_skip(struct testing *testing, uint64_t us)
 
         testing_net_flush(testing);
         testing_sessions_keep_alive(testing);
-        sim_run(testing->sim, next_us < end_us ? next_us : end_us);
+        sim_run(testing->sim, MIN(next_us, end_us));
     }
     testing->ahead_us += us;
 }

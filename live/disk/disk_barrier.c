@@ -2,6 +2,7 @@
  *
  * No input reaches the process meanwhile. If it has asked for keepalives, another thread writes the
  * file, and the thread of the loop sends them. */
+#include "base/minmax.h"
 #include "live/live_state.h"
 
 struct disk_barrier {
@@ -47,8 +48,8 @@ static void barrier_keep_alive(struct live *live, struct disk_barrier *barrier,
     uint64_t times = 0;
 
     for (uint32_t i = 0; i < count; i++) {
-        every_us = keepalives[i].every_us > every_us ? keepalives[i].every_us : every_us;
-        times = keepalives[i].times > times ? keepalives[i].times : times;
+        every_us = MAX(keepalives[i].every_us, every_us);
+        times = MAX(keepalives[i].times, times);
     }
     for (uint64_t sent = 0; sent < times && !barrier_ends_within(barrier, every_us); sent++) {
         for (uint32_t i = 0; i < count; i++) {

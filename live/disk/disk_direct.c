@@ -1,5 +1,6 @@
 /* disk_direct.c - appends to a log, bypassing the page cache where that is possible (O_DIRECT). */
 #define _GNU_SOURCE
+#include "base/minmax.h"
 #include "live/disk.h"
 
 #include <errno.h>
@@ -82,7 +83,7 @@ static int disk_write_direct(struct disk_lane *lane, struct disk_open *open,
 
     while (done < job->len) {
         size_t capacity = DISK_STAGE_BYTES - DISK_END_BYTES - filled;
-        size_t part = job->len - done < capacity ? job->len - done : capacity;
+        size_t part = MIN(job->len - done, capacity);
         size_t whole = (filled + part + DISK_END_BYTES + DISK_BLOCK - 1) / DISK_BLOCK * DISK_BLOCK;
         size_t kept;
         int number;

@@ -1,6 +1,7 @@
 /* disk_file.c - file effects as system calls. */
 #define _GNU_SOURCE
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "live/disk.h"
 #include "live/os/owner.h"
 
@@ -251,7 +252,7 @@ static void disk_write_zeros(struct disk_open *open, uint64_t to)
 {
     /* Not const, which would store it in the program file. */
     static _Alignas(DISK_BLOCK) uint8_t zeros[65536];
-    uint64_t from = open->padded > open->end ? open->padded : open->end;
+    uint64_t from = MAX(open->padded, open->end);
 
     if (open->direct) { /* whole blocks; `padded` is past the block that contains the end */
         from -= from % DISK_BLOCK;
@@ -272,7 +273,7 @@ static void disk_write_zeros(struct disk_open *open, uint64_t to)
 void disk_pad(struct disk_lane *lane)
 {
     struct disk_open *open = &lane->open[0];
-    uint64_t chunk = lane->prealloc < DISK_PAD_BYTES ? lane->prealloc : DISK_PAD_BYTES;
+    uint64_t chunk = MIN(lane->prealloc, DISK_PAD_BYTES);
 
     if (open->fd >= 0 && open->end > 0 && open->last_len <= DISK_PAD_FOR && chunk > 0 &&
         open->padded < open->end + chunk / 2) {

@@ -1,5 +1,6 @@
 /* http_pieces.c - the JSON answer of a command. A long one comes in pieces, and the next piece is
  * requested when the client has taken the last one (protocol/admin/admin.h). */
+#include "base/minmax.h"
 #include "live/http/http_state.h"
 
 #include <stdio.h>
@@ -49,7 +50,7 @@ static ssize_t pieces_read(void *context, uint64_t position, char *out, size_t c
             return MHD_CONTENT_READER_END_WITH_ERROR;
         }
     }
-    len = pieces->piece.len - pieces->sent < capacity ? pieces->piece.len - pieces->sent : capacity;
+    len = MIN(pieces->piece.len - pieces->sent, capacity);
     memcpy(out, pieces->piece.at + pieces->sent, len);
     pieces->sent += len;
     return (ssize_t)len;

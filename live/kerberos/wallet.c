@@ -1,4 +1,5 @@
 #include "live/kerberos/wallet.h"
+#include "base/minmax.h"
 
 #include <stdlib.h>
 
@@ -232,7 +233,7 @@ static void wallet_warn(struct wallet *wallet, const struct wallet_entry *entry,
 
 static int64_t wallet_next_refresh_ms(const struct wallet_entry *entry, int64_t left_ms)
 {
-    int64_t wait_ms = left_ms / 2 > WALLET_PAUSE_MS ? left_ms / 2 : WALLET_PAUSE_MS;
+    int64_t wait_ms = MAX(left_ms / 2, WALLET_PAUSE_MS);
 
     if (entry->failed && left_ms <= 0) {
         /* Endless attempts with a wrong key could make the KDC lock the account. */
@@ -308,7 +309,7 @@ int64_t wallet_wake(struct wallet *wallet)
         int64_t at_ms =
             wallet_wake_entry(wallet, LIST_ITEM(link, struct wallet_entry, link), now_ms);
 
-        next_ms = at_ms < next_ms ? at_ms : next_ms;
+        next_ms = MIN(at_ms, next_ms);
     }
     return next_ms;
 }

@@ -1,4 +1,5 @@
 /* boot.c - builds the process's first input, IN_BOOT, from the durable files and a seed. */
+#include "base/minmax.h"
 #include "base/text.h"
 #include "live/loop/loop.h"
 #include "live/os/owner.h"
@@ -161,7 +162,7 @@ static ssize_t live_read_part(int fd, uint8_t *bytes, off_t offset)
 
     while (done < LIVE_EVICT_BYTES && (part > 0 || (part < 0 && errno == EINTR))) {
         part = pread(fd, bytes + done, LIVE_EVICT_BYTES - (size_t)done, offset + done);
-        done += part > 0 ? part : 0;
+        done += MAX(part, 0);
     }
     return part < 0 ? -1 : done;
 }

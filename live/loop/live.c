@@ -2,6 +2,7 @@
 #include "live/live.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "live/loop/loop.h"
 #include "live/net/net.h"
 #include "live/os/log_queue.h"
@@ -479,8 +480,7 @@ static void live_set_limits(struct live *live)
                  "it (ulimit -n, LimitNOFILE) to allow more",
                  live->accepted_max, (unsigned long long)files);
     }
-    live->kept_count =
-        live->accepted_max / 4 < LIVE_KEPT_MAX ? live->accepted_max / 4 : LIVE_KEPT_MAX;
+    live->kept_count = MIN(live->accepted_max / 4, LIVE_KEPT_MAX);
 }
 
 static void live_open(struct live *live)

@@ -1,6 +1,7 @@
 /* net.c - connections: one uv_tcp_t each; reading, closing, and the deadlines of closing. */
 #include "live/net/net.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -257,7 +258,7 @@ static unsigned net_read_bytes(const struct live_conn *conn)
     if (conn->client && share != 0 && live->input_bytes > share) {
         bytes = share / live->accepted_count;
     }
-    bytes = bytes > NET_READ_LEAST ? bytes : NET_READ_LEAST;
+    bytes = MAX(bytes, NET_READ_LEAST);
     return bytes < LIVE_READ_BYTES ? (unsigned)bytes : LIVE_READ_BYTES;
 }
 

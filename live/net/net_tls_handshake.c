@@ -7,6 +7,7 @@
 #include "live/net/net.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -42,7 +43,7 @@ void net_handshakes_init(struct live *live)
     long workers = sysconf(_SC_NPROCESSORS_ONLN) - 1;
     char size[24];
 
-    workers = workers < 1 ? 1 : workers > HANDSHAKE_WORKERS_MAX ? HANDSHAKE_WORKERS_MAX : workers;
+    workers = workers < 1 ? 1 : MIN(workers, HANDSHAKE_WORKERS_MAX);
     live->handshakes.workers = (uint32_t)workers;
     snprintf(size, sizeof size, "%ld", workers + 1 + 2 + LIVE_KEYS_COUNT);
     (void)setenv("UV_THREADPOOL_SIZE", size, 0);

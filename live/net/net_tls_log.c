@@ -1,5 +1,6 @@
 /* net_tls_log.c - logs and metrics for failed TLS connections and expiring certificates. */
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "live/net/net.h"
 #include "live/net/net_tls.h"
 
@@ -90,7 +91,7 @@ static void tell_dates(uv_timer_t *timer)
         if (end_s > now_s && end_s - now_s < TELL_DAY_MS / 1000) {
             uint64_t left_ms = (uint64_t)(end_s - now_s) * 1000;
 
-            next_ms = left_ms < next_ms ? left_ms : next_ms;
+            next_ms = MIN(left_ms, next_ms);
         }
     }
     uv_timer_start(timer, tell_dates, next_ms, 0);

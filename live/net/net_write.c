@@ -3,6 +3,7 @@
  * A large send is borrowed instead of copied, and written at the end of its step. */
 #define _GNU_SOURCE /* POLLRDHUP */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "live/net/net.h"
 
 #include <linux/sockios.h>
@@ -224,7 +225,7 @@ void net_flush_conn(struct live_conn *conn)
         uv_buf_t buffer = uv_buf_init((char *)wire->at, (unsigned)wire->len);
 
         written = uv_try_write((uv_stream_t *)&conn->tcp, &buffer, 1);
-        written = written < 0 ? 0 : written;
+        written = MAX(written, 0);
     }
     if ((size_t)written < wire->len) {
         net_queue(conn, wire, (size_t)written);

@@ -2,6 +2,7 @@
  *
  * A memory BIO would copy every byte once more in each direction, and zero its buffer after use.
  * Source: BIO_meth_new(3), BIO_should_retry(3). */
+#include "base/minmax.h"
 #include "live/tls/tls_state.h"
 
 #include <string.h>
@@ -14,7 +15,7 @@ static int tls_bio_read(BIO *bio, char *to, size_t capacity, size_t *count)
     struct span from = is_fed ? bytes_tail(&tls->fed, tls->fed_taken) : tls->lent;
 
     BIO_clear_retry_flags(bio);
-    *count = from.len < capacity ? from.len : capacity;
+    *count = MIN(from.len, capacity);
     if (*count == 0) {
         BIO_set_retry_read(bio);
         return 0;

@@ -4,6 +4,7 @@
  * anywhere and in any letter case, so it reads files that were concatenated without a final
  * newline, or whose lines were joined or indented by a template.
  * Source: Apache PemReader; RFC 7468. */
+#include "base/minmax.h"
 #include "live/tls/tls_store.h"
 
 #include <ctype.h>
@@ -104,7 +105,7 @@ static long pem_decode(struct span body, unsigned char **der)
         len--; /* EVP_DecodeBlock counts padding as data */
     }
     OPENSSL_clear_free(packed, body.len + 4);
-    return len > 0 ? len : 0;
+    return MAX(len, 0);
 }
 
 static X509 *pem_read_certificate(struct span body)

@@ -2,6 +2,7 @@
  *
  * A peer that rejects a certificate sends only the name of an alert, and Java's is "certificate
  * unknown" for most causes. So the rejected side logs which certificate it presented. */
+#include "base/minmax.h"
 #include "live/tls/tls_state.h"
 
 #include <openssl/err.h>
@@ -34,7 +35,7 @@ static void why_print_hosts(X509 *certificate, char *out, size_t capacity)
         len = BIO_read(text, out, (int)capacity - 1);
     }
     BIO_free(text);
-    out[len > 0 ? len : 0] = '\0';
+    out[MAX(len, 0)] = '\0';
     if (len <= 0) {
         (void)tls_print_name(X509_get_subject_name(certificate), out, capacity);
     }

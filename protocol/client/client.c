@@ -1,6 +1,7 @@
 #include "protocol/client/client.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/client/client_state.h"
 
 static void *client_make(struct mem *mem, struct span config)
@@ -124,8 +125,7 @@ static uint64_t client_ping_due_us(const struct client *client)
     case CLIENT_PINGS_C: /* none while a request is outstanding */
         return client->sent_count > 0 ? WAKE_NEVER : sent_us + client->ping_us;
     case CLIENT_PINGS_KAZOO: /* input postpones the ping */
-        return (sent_us > client->last_heard_us ? sent_us : client->last_heard_us) +
-               client->ping_us;
+        return MAX(sent_us, client->last_heard_us) + client->ping_us;
     case CLIENT_PINGS_RUST: /* every 2/3 of the session timeout */
         return sent_us + 2u * client->ping_us;
     }

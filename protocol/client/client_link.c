@@ -1,4 +1,5 @@
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/client/client_state.h"
 
 #define BACK_OFF_MIN_US 50000u
@@ -175,8 +176,8 @@ void client_connected(struct client *client, struct fx *fx, struct span frame)
     client->seen_writable = client->seen_writable || !connected.read_only;
     timeout_us = (uint64_t)connected.timeout_ms * 1000;
     client->read_us = timeout_us * 2 / 3;
-    client->ping_us = client->read_us / 2 < PING_MAX_US ? client->read_us / 2 : PING_MAX_US;
-    client->ping_us = client->ping_us > PING_MIN_US ? client->ping_us : PING_MIN_US;
+    client->ping_us = MIN(client->read_us / 2, PING_MAX_US);
+    client->ping_us = MAX(client->ping_us, PING_MIN_US);
     if (client->config.pings == CLIENT_PINGS_RUST) {
         client->read_us = timeout_us; /* the reply to its ping comes after 2/3 of the timeout */
     }
@@ -257,7 +258,7 @@ void client_lost(struct client *client, struct fx *fx, bool close)
     client->host = (client->host + 1) % client->config.host_count;
     rounds = client->attempts / client->config.host_count;
     back_off_us = rounds < 8 ? BACK_OFF_MIN_US << rounds : BACK_OFF_MAX_US;
-    back_off_us = back_off_us < BACK_OFF_MAX_US ? back_off_us : BACK_OFF_MAX_US;
+    back_off_us = MIN(back_off_us, BACK_OFF_MAX_US);
     client->phase = CLIENT_PHASE_WAITING;
     client->deadline_us = client->now_us + 1 + rand_below(&client->rand, back_off_us);
 }

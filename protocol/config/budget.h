@@ -8,6 +8,7 @@
 #ifndef PROTOCOL_CONFIG_BUDGET_H
 #define PROTOCOL_CONFIG_BUDGET_H
 
+#include "base/minmax.h"
 #include "protocol/config/config.h"
 
 #define BUDGET_LEAST     (INT64_C(4) << 20)
@@ -24,7 +25,7 @@ static inline uint64_t budget_part(const struct config *config, uint32_t part, u
     uint64_t share = (uint64_t)config->buffer_bytes / part;
     uint64_t least = (uint64_t)(config->frame_max + config->frame_extra) * frames;
 
-    return share > least ? share : least;
+    return MAX(share, least);
 }
 
 /* Requests of clients that are not answered yet. One is always accepted. */
@@ -46,14 +47,14 @@ static inline uint64_t budget_history(const struct config *config)
 {
     uint64_t most = (uint64_t)config->buffer_bytes / 4u;
 
-    return (uint64_t)config->history_bytes < most ? (uint64_t)config->history_bytes : most;
+    return MIN((uint64_t)config->history_bytes, most);
 }
 
 /* Requests that wait at a leader for capacity in flight. Allows at least one for each of `members`
  * servers, since each sends one regardless of its load. */
 static inline uint64_t budget_waiting(const struct config *config, uint32_t members)
 {
-    return budget_part(config, 4, members > 4 ? members : 4);
+    return budget_part(config, 4, MAX(members, 4));
 }
 
 /* Output that clients have not read. Above the limit, large reads wait (connections_unread.c). */
@@ -69,10 +70,10 @@ static inline uint64_t budget_multi_read(const struct config *config)
     int64_t frames = BUDGET_MULTI_READ_FRAMES * config->frame_max;
     int64_t bytes = config->buffer_bytes / 4;
 
-    bytes = bytes < config->send_limit_bytes / 2 ? bytes : config->send_limit_bytes / 2;
-    bytes = bytes > frames ? bytes : frames;
-    bytes = bytes > BUDGET_MULTI_READ_LEAST ? bytes : BUDGET_MULTI_READ_LEAST;
-    return (uint64_t)(bytes < BUDGET_MOST ? bytes : BUDGET_MOST);
+    bytes = MIN(bytes, config->send_limit_bytes / 2);
+    bytes = MAX(bytes, frames);
+    bytes = MAX(bytes, BUDGET_MULTI_READ_LEAST);
+    return (uint64_t)MIN(bytes, BUDGET_MOST);
 }
 
 /* The last resort: everything that the server holds for clients. Above it, the connections with the
@@ -81,7 +82,7 @@ static inline uint64_t budget_clients(const struct config *config)
 {
     uint64_t whole = budget_part(config, 1, 2);
 
-    return 2u * (budget_unread(config) > whole ? budget_unread(config) : whole);
+    return 2u * MAX(budget_unread(config), whole);
 }
 
 /* Packets in memory for one lagging follower, or for all observers together. More go to files. */

@@ -3,6 +3,7 @@
 #include "base/array.h"
 #include "base/encoding.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/config/config_parse.h"
 #include "protocol/config/config_rules.h"
 
@@ -671,7 +672,7 @@ uint64_t config_leader_silence_us(const struct config *config)
     int64_t wanted_ms = is_set ? config->leader_silence_ms : SILENCE_DEFAULT_MS;
     int64_t least_ms =
         config->tick_ms * (is_set ? CONFIG_SILENCE_TICKS_MIN : SILENCE_DEFAULT_TICKS);
-    int64_t limit_ms = wanted_ms > least_ms ? wanted_ms : least_ms;
+    int64_t limit_ms = MAX(wanted_ms, least_ms);
 
     if (config->leader_silence_ms < 0 || !config->confirm_heartbeats ||
         limit_ms >= config->tick_ms * config->sync_ticks) {

@@ -1,6 +1,7 @@
 #include "protocol/config/members_files.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "protocol/config/properties.h"
 
@@ -181,7 +182,7 @@ static struct span files_first_lines(struct span text, uint32_t lines)
         }
         len += len + 1 < text.len && text.at[len] == '\r' && text.at[len + 1] == '\n' ? 2 : 1;
     }
-    return span_make(text.at, len < text.len ? len : text.len);
+    return span_make(text.at, MIN(len, text.len));
 }
 
 /* Does the last line end with a continuation, an odd number of backslashes? A comment cannot be

@@ -3,6 +3,7 @@
  * Any remote host can cause these trace events, so they are limited to one per minute for each
  * reason and host, and AWAY_KEPT per minute in total. */
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "base/text.h"
 #include "protocol/connections/connections_internal.h"
 
@@ -74,8 +75,7 @@ static void away_report(struct connections *connections, const struct span who[2
         text_span(&text, who[1]);
     } else if (who[1].len > 0) {
         text_char(&text, ' ');
-        text_quoted(&text,
-                    span_make(who[1].at, who[1].len < AWAY_WORD_MAX ? who[1].len : AWAY_WORD_MAX));
+        text_quoted(&text, span_make(who[1].at, MIN(who[1].len, AWAY_WORD_MAX)));
     }
     fx_trace(fx, TRACE_TURNED_AWAY, why, number, suppressed, span_make(buffer, text.len));
 }
@@ -123,7 +123,7 @@ void conn_turn_away_frame(struct connections *connections, const struct connecti
             why = AWAY_HTTP;
         } else {
             why = AWAY_NO_CLIENT;
-            word = span_make(input.at, input.len < 16 ? input.len : 16);
+            word = span_make(input.at, MIN(input.len, 16));
         }
     }
     conn_turn_away(connections, connection, why, first, word, fx);

@@ -1,6 +1,7 @@
 /* connections_evict.c - the only cases in which a connection is closed for memory: its client is
  * frozen, it has reached terrarium.sendLimitBytes, or all clients have reached the last resort. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/connections/connections_internal.h"
 
 #include <string.h>
@@ -76,7 +77,7 @@ static void evict_largest(struct connections *connections, struct fx *fx)
     for (struct list *link = all->next; link != all; link = link->next) {
         uint64_t bytes = evict_backlog(LIST_ITEM(link, struct connection, link));
 
-        most = bytes > most ? bytes : most;
+        most = MAX(bytes, most);
     }
     for (struct list *link = all->next;
          link != all && evict_total(connections) > connections->options.client_bytes_max;) {

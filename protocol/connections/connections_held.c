@@ -3,6 +3,7 @@
  * It is a queue of pieces: short buffers, and references to shared values. So a long backlog is
  * never copied as a whole, and its memory is freed while it drains. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/connections/connections_internal.h"
 
 #define HELD_PIECE_BYTES 8192u
@@ -74,7 +75,7 @@ enum err conn_held_append(struct connections *connections, struct connection *co
             return ERR_MEMORY;
         }
         len = piece->bytes.room - piece->bytes.len;
-        len = bytes.len < len ? bytes.len : len;
+        len = MIN(bytes.len, len);
         bytes_raw(&piece->bytes, bytes.at, len);
         held->bytes += len;
         held->copied_bytes += len;

@@ -16,6 +16,7 @@
  * Only a client with an ephemeral node can hold a lock, so only it *needs* a lease. The heartbeats
  * of the others are confirmed too, so that they have one when they create such a node. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/connections/connections_internal.h"
 
 #define LEASE_BATCH_MAX    32768u /* sessions in one request for confirmation */
@@ -50,8 +51,7 @@ static uint64_t lease_timeout_us(const struct connection *connection)
 static uint64_t lease_length_us(const struct connection *connection)
 {
     uint64_t timeout_us = lease_timeout_us(connection);
-    uint64_t delay_us =
-        timeout_us / 16u < LEASE_DELAY_MAX_US ? timeout_us / 16u : LEASE_DELAY_MAX_US;
+    uint64_t delay_us = MIN(timeout_us / 16u, LEASE_DELAY_MAX_US);
 
     return timeout_us * 5u / 16u - delay_us;
 }
@@ -110,7 +110,7 @@ static uint64_t lease_next_us(const struct connections *connections,
         lease_timeout_us(connection) / (connections->options.strict_leases ? 8u : 2u);
     uint64_t latest_us = lease->heard_us + (lease->waits ? most_us : 0);
 
-    return latest_us < connections->now_us ? latest_us : connections->now_us;
+    return MIN(latest_us, connections->now_us);
 }
 
 /* Put the connection into the next batch, if that can give it a lease. */
@@ -128,7 +128,7 @@ static void lease_request(struct connections *connections, struct connection *co
     ENSURE(connection->phase != CONN_DEAD);
     list_push(&connections->leases.wanted, &lease->link);
     if (lease->close_us == 0) {
-        lease->close_us = close_us > least_us ? close_us : least_us;
+        lease->close_us = MAX(close_us, least_us);
     }
     lease_plan_close(connections, connection, lease->close_us);
 }
@@ -181,8 +181,7 @@ void conn_lease_applied(struct connections *connections, struct connection *conn
         connection->phase != CONN_JOINING && lease_is_needed(connections, connection)) {
         lease->needed = true;
         if (!lease->kept && !list_empty(&lease->link)) { /* its close_us did not count so far */
-            lease_plan_close(connections, connection,
-                             lease->close_us > least_us ? lease->close_us : least_us);
+            lease_plan_close(connections, connection, MAX(lease->close_us, least_us));
         }
     }
 }
@@ -367,7 +366,7 @@ void connections_leases_find_overdue(struct connections *connections, struct lis
         leases->check_us = WAKE_NEVER;
         leases_check(connections, &leases->requested, overdue);
         leases_check(connections, &leases->wanted, overdue);
-        leases->check_us = leases->check_us > least_us ? leases->check_us : least_us;
+        leases->check_us = MAX(leases->check_us, least_us);
     }
 }
 

@@ -6,6 +6,7 @@
  *
  * Source: Apache ZooKeeperServer.processSasl. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/connections/connections_internal.h"
 #include "protocol/sasl/sasl_rules.h"
 
@@ -47,9 +48,7 @@ static void login_report(struct connections *connections, const struct connectio
     text_init(&text, buffer, sizeof(buffer));
     if (result->name.len > 0) {
         text_str(&text, "as \"");
-        text_quoted(&text, span_make(result->name.at, result->name.len < LOGIN_NAME_SHOWN
-                                                          ? result->name.len
-                                                          : LOGIN_NAME_SHOWN));
+        text_quoted(&text, span_make(result->name.at, MIN(result->name.len, LOGIN_NAME_SHOWN)));
         text_str(&text, "\": ");
     }
     sasl_failure_print(result, &text);

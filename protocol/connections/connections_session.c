@@ -2,6 +2,7 @@
  *
  * Source: Apache ZooKeeperServer.processConnectRequest; protocol/connections/README.md. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/text.h"
 #include "protocol/connections/connections_internal.h"
 
@@ -57,8 +58,7 @@ static uint32_t connections_clamp(const struct connections *connections, int32_t
     if (wanted_ms < connections->options.session_min_ms) {
         return connections->options.session_min_ms;
     }
-    return wanted_ms > connections->options.session_max_ms ? connections->options.session_max_ms
-                                                           : wanted_ms;
+    return MIN(wanted_ms, connections->options.session_max_ms);
 }
 
 void conn_join(struct connections *connections, struct connection *connection, struct fx *fx)

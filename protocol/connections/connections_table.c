@@ -3,6 +3,7 @@
  * Closing takes a connection out of every table and list at once. Its memory is freed later
  * (connections_reap), so a caller may still look at the phase of a connection that was closed. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/connections/connections_internal.h"
 
 #define IDLE_ROUND_MIN_MS 100u /* each round visits every connection */
@@ -253,8 +254,8 @@ static uint64_t idle_round_after(const struct connections *connections, uint64_t
 {
     uint64_t round_ms = connections->options.idle_ms;
 
-    round_ms = round_ms < IDLE_ROUND_MIN_MS ? IDLE_ROUND_MIN_MS : round_ms;
-    round_ms = round_ms > IDLE_ROUND_MAX_MS ? IDLE_ROUND_MAX_MS : round_ms;
+    round_ms = MAX(round_ms, IDLE_ROUND_MIN_MS);
+    round_ms = MIN(round_ms, IDLE_ROUND_MAX_MS);
     return (time_us / 1000u / round_ms + 1u) * round_ms * 1000u;
 }
 

@@ -11,6 +11,7 @@
  *
  * Both rules leave out the largest backlog, so that no single client affects the others. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/connections/connections_internal.h"
 
 #define UNREAD_PATH_BYTES    4u     /* the least that a path takes in a setWatches */
@@ -62,8 +63,8 @@ uint64_t connections_allowance(const struct connections *connections)
     uint64_t bytes = pressure < share ? (share - pressure) / 8u : 0;
     uint64_t least = connections_large_bytes(connections);
 
-    bytes = bytes < connections->options.pause_bytes ? bytes : connections->options.pause_bytes;
-    return bytes > least ? bytes : least;
+    bytes = MIN(bytes, connections->options.pause_bytes);
+    return MAX(bytes, least);
 }
 
 /* ---- output that was sent ---- */

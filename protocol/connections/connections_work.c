@@ -4,6 +4,7 @@
  * A step stops taking requests and answering reads when it has spent terrarium.stepWork. Requests
  * then stay with the driver, and queued reads wait here for their turn. Work that has waited is
  * done only in steps of the timer, which the driver alternates with all other input. */
+#include "base/minmax.h"
 #include "protocol/connections/connections_internal.h"
 
 void connections_work_init(struct connections *connections)
@@ -24,7 +25,7 @@ void connections_work_add_whole(struct connections *connections, uint64_t work)
 {
     uint64_t limit = connections->options.step_work;
 
-    connections_work_add(connections, work < limit ? work : limit);
+    connections_work_add(connections, MIN(work, limit));
 }
 
 bool connections_work_is_spent(const struct connections *connections)
@@ -100,7 +101,6 @@ struct connection *conn_work_take_turn(struct connections *connections)
 void connections_work_set_wake(const struct connections *connections, struct fx *fx)
 {
     if (work_waits(connections)) {
-        fx_wake(fx, connections->work.next_us > connections->now_us ? connections->work.next_us
-                                                                    : connections->now_us);
+        fx_wake(fx, MAX(connections->work.next_us, connections->now_us));
     }
 }

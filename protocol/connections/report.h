@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/list.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "tree/tree.h"
 
 struct report {
@@ -60,7 +61,7 @@ static inline void report_begin_piece(struct report *report, uint64_t work)
 
 static inline void report_spend(struct report *report, uint64_t work)
 {
-    report->work -= work < report->work ? work : report->work;
+    report->work -= MIN(work, report->work);
 }
 
 /* Must the writer end this piece? It is then called again for the next one. */

@@ -1,6 +1,7 @@
 #include "protocol/election/peers_table.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 /* -- lookup -- */
 
@@ -45,7 +46,7 @@ void peers_forget_waiting(struct peers *peers, uint32_t index)
 
 static uint64_t peers_least(uint64_t a, uint64_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 void peers_plan(struct peers *peers)

@@ -5,6 +5,7 @@
  * for a while, and a trace event names both servers. (Apache keeps replacing, and warns only about
  * its own id.) */
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "protocol/election/peers_table.h"
 #include "protocol/trace.h"
 
@@ -13,7 +14,7 @@
 
 void peer_source_set(struct peer_source *source, struct span from)
 {
-    size_t len = from.len < PEER_SOURCE_MAX ? from.len : PEER_SOURCE_MAX;
+    size_t len = MIN(from.len, PEER_SOURCE_MAX);
 
     *source = (struct peer_source){.len = (uint32_t)len};
     if (len > 0) {

@@ -1,4 +1,5 @@
 /* recipe_claim.c - the claims of a recipe: answers, timeouts, release. */
+#include "base/minmax.h"
 #include "protocol/recipes/recipe.h"
 #include "protocol/trace.h"
 
@@ -337,7 +338,7 @@ static uint64_t recipe_deadline(const struct recipe *recipe)
          at = at->next) {
         const struct recipe_claim *claim = LIST_ITEM(at, struct recipe_claim, link);
 
-        due_us = claim->deadline_us < due_us ? claim->deadline_us : due_us;
+        due_us = MIN(claim->deadline_us, due_us);
     }
     return due_us;
 }

@@ -1,6 +1,7 @@
 #include "protocol/request/reaper.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/step.h"
 
 #define REAPER_PIECE_NODES 1000u
@@ -90,7 +91,7 @@ static void reaper_end_kind(struct reaper *reaper, uint64_t now_us)
     }
     reaper->walking = false;
     reaper->pass_us += reaper->check_us;
-    reaper->next_us = reaper->pass_us > now_us ? reaper->pass_us : now_us;
+    reaper->next_us = MAX(reaper->pass_us, now_us);
 }
 
 /* Remember where the next piece begins. Without memory the pass ends here. */

@@ -2,6 +2,7 @@
  *
  * Source: Apache ServerCnxnFactory.configureSaslLogin, SaslQuorumServerCallbackHandler and
  * SecurityUtils; Java's Krb5LoginModule. */
+#include "base/minmax.h"
 #include "base/text.h"
 #include "protocol/sasl/jaas_parsed.h"
 #include "protocol/sasl/sasl_directives.h"
@@ -49,7 +50,7 @@ static struct span value_of(struct reading *reading, const struct jaas_option *o
         text_str(&out, "a password contains ${NAME}, but no such property is set");
     } else {
         text_str(&out, "the property ${");
-        text_quoted(&out, span_make(value.at, value.len < 30 ? value.len : 30));
+        text_quoted(&out, span_make(value.at, MIN(value.len, 30)));
         text_str(&out, "} is not set");
     }
     text_str(&out, ": add -DNAME=VALUE to the JVM flags, or write the value itself");

@@ -1,5 +1,6 @@
 #include "protocol/sasl/sasl_rules.h"
 
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "protocol/sasl/pattern.h"
 #include "protocol/sasl/sasl.h"
@@ -137,7 +138,7 @@ static enum err parse_rule(struct mem *mem, struct span *rest, struct rule *rule
         return ERR_FORMAT;
     }
     *why = "in the format, $ needs a number from 0 to the number of components";
-    err = try_template(mem, rule->format, rule->components < 9 ? rule->components : 9, false);
+    err = try_template(mem, rule->format, MIN(rule->components, 9), false);
     rule->has_filter = err == ERR_OK && span_cut_prefix(rest, "(");
     if (rule->has_filter) {
         *why = "the filter lacks its closing )";
@@ -165,7 +166,7 @@ static enum err parse_rules(struct sasl_rules *rules, struct span rest, struct t
         return ERR_FORMAT;
     }
     for (rest = text_trim(rest); rest.len > 0; rest = text_trim(rest)) {
-        struct span start = span_make(rest.at, rest.len < 60 ? rest.len : 60);
+        struct span start = span_make(rest.at, MIN(rest.len, 60));
         const char *cause = "";
         enum err err;
 

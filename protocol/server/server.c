@@ -1,6 +1,7 @@
 #include "protocol/server/server.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/config/budget.h"
 #include "protocol/server/server_state.h"
 
@@ -524,11 +525,11 @@ static void server_set_wake(struct server *server, struct fx *fx, const struct i
     }
     if (server_is_in_charge(server) && tree_zxid(server->tree) >= server->expire_after_zxid) {
         uint64_t due_us = session_tracker_due_us(&server->tracker);
-        fx_wake(fx, due_us > server->expire_at_us ? due_us : server->expire_at_us);
+        fx_wake(fx, MAX(due_us, server->expire_at_us));
     }
     if (server_has_locals(server)) {
         uint64_t due_us = session_tracker_due_us(&server->locals);
-        fx_wake(fx, due_us > server->expire_at_us ? due_us : server->expire_at_us);
+        fx_wake(fx, MAX(due_us, server->expire_at_us));
     }
     if (server->timers_us != 0 && server->tracker.count > 0) {
         /* Otherwise server_check_freeze would take idle time for a slow step. */

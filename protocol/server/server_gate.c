@@ -1,6 +1,7 @@
 #include "protocol/server/server_gate.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/server/server_state.h"
 
 /* One input of the server. */
@@ -33,7 +34,7 @@ static void gate_set_deadline(struct gate_step *step, struct gate_entry *entry, 
     struct server_gate *gate = &step->server->gate;
 
     entry->until_us = step->in->mono_us + wait_us;
-    gate->wake_us = entry->until_us < gate->wake_us ? entry->until_us : gate->wake_us;
+    gate->wake_us = MIN(entry->until_us, gate->wake_us);
 }
 
 /* Each packet has the time that the port allows for a peer's first message. */
@@ -491,7 +492,7 @@ static void gate_expire(struct gate_step *step, struct list *entries)
 
         next = link->next;
         if (step->in->mono_us < entry->until_us) {
-            gate->wake_us = entry->until_us < gate->wake_us ? entry->until_us : gate->wake_us;
+            gate->wake_us = MIN(entry->until_us, gate->wake_us);
         } else if (entry->lenient) {
             gate_admit(step, entry);
         } else {

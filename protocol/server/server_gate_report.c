@@ -1,4 +1,5 @@
 /* server_gate_report.c - reports the outcome of logins between servers, with a rate limit. */
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "protocol/server/server_state.h"
 
@@ -52,9 +53,7 @@ static void report_detail(const struct sasl_result *step, struct text *text)
 {
     if (step->name.len > 0) {
         text_str(text, ": name \"");
-        text_quoted(text,
-                    span_make(step->name.at,
-                              step->name.len < REPORT_NAME_MAX ? step->name.len : REPORT_NAME_MAX));
+        text_quoted(text, span_make(step->name.at, MIN(step->name.len, REPORT_NAME_MAX)));
         text_char(text, '"');
     }
     if (step->status == SASL_FAILED) {

@@ -3,6 +3,7 @@
  * Source: Apache QuorumPeer.run (the timer of read-only mode), ReadOnlyZooKeeperServer,
  * LocalSessionTracker; protocol/connections/README.md. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/server/server_state.h"
 
 #define READ_ONLY_MIN_MS 2000
@@ -51,8 +52,7 @@ void server_expire_locals(struct server *server, struct fx *fx, const struct inp
 
 void server_plan_read_only(struct server *server, const struct input *in)
 {
-    int64_t wait_ms =
-        server->config.tick_ms > READ_ONLY_MIN_MS ? server->config.tick_ms : READ_ONLY_MIN_MS;
+    int64_t wait_ms = MAX(server->config.tick_ms, READ_ONLY_MIN_MS);
 
     if (server->config.read_only_enabled) {
         server->read_only_at_us = in->mono_us + config_us(wait_ms);

@@ -1,5 +1,6 @@
 /* server_maintenance.c - background maintenance: removes containers and TTL nodes that are due,
  * purges old files. */
+#include "base/minmax.h"
 #include "protocol/server/server_state.h"
 
 #define RETAIN_LEAST 3 /* as in Apache: a smaller autopurge.snapRetainCount is raised */
@@ -38,7 +39,7 @@ void server_maintenance_purge(struct server *server, struct fx *fx, const struct
         return;
     }
     server->purge_at_us = in->mono_us + config_us(server->config.purge_ms);
-    store_purge(server->store, fx, (uint32_t)(keep < RETAIN_LEAST ? RETAIN_LEAST : keep));
+    store_purge(server->store, fx, (uint32_t)MAX(keep, RETAIN_LEAST));
 }
 
 void server_maintenance_set_wake(struct server *server, struct fx *fx)

@@ -1,5 +1,6 @@
 /* server_role.c - transitions between a server's roles. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/server/server_state.h"
 
 #define RELOAD_MIN_US    100000u
@@ -426,8 +427,7 @@ static uint64_t server_rejoin_wait_us(const struct server *server)
 {
     const struct election *election = &server->election;
 
-    return election->timing.resend_min_us
-           << (election->attempts < REJOIN_SHIFT_MAX ? election->attempts : REJOIN_SHIFT_MAX);
+    return election->timing.resend_min_us << MIN(election->attempts, REJOIN_SHIFT_MAX);
 }
 
 /* A server that can send but not receive may win an election without ever learning it. It then
@@ -438,8 +438,7 @@ void server_on_vote_as_follower(struct server *server, uint64_t now_us, int64_t 
                                 const struct wire_vote *notice)
 {
     uint64_t failed = server->election.attempts == 0 ? 0 : server->election.attempts - 1;
-    uint64_t transit_us = (uint64_t)VOTE_TRANSIT_US
-                          << (failed < REJOIN_SHIFT_MAX ? failed : REJOIN_SHIFT_MAX);
+    uint64_t transit_us = (uint64_t)VOTE_TRANSIT_US << MIN(failed, REJOIN_SHIFT_MAX);
     bool overdue = now_us >= server->role_us + transit_us;
     bool connecting = server->learner.phase == LEARNER_CONNECT;
 

@@ -6,6 +6,7 @@
  *
  * The leader applies the same limit to its followers (zab_silence.c). So neither side may fall
  * silent merely because it waits for its disk, or for the rest of a long packet. */
+#include "base/minmax.h"
 #include "protocol/server/server_state.h"
 
 #define KEEPALIVE_PARTS 3u /* of the limit, so that the delay of a link cannot use up the rest */
@@ -37,7 +38,7 @@ static void silence_count(struct server *server, uint64_t now_us)
         return;
     }
     /* Steps are at most a tick apart, unless this process was paused and could not read. */
-    silence->length_us += passed_us < tick_us ? passed_us : tick_us;
+    silence->length_us += MIN(passed_us, tick_us);
     silence->counted_us = now_us;
     if (silence->length_us >= limit_us) {
         zab_learner_give_up(&server->learner, REASON_LEADER_SILENT);
@@ -102,6 +103,6 @@ void server_silence_set_wake(const struct server *server, struct fx *fx)
         uint64_t left_us = limit_us - server->silence.length_us;
         uint64_t tick_us = config_us(server->config.tick_ms);
 
-        fx_wake(fx, server->silence.counted_us + (left_us < tick_us ? left_us : tick_us));
+        fx_wake(fx, server->silence.counted_us + MIN(left_us, tick_us));
     }
 }

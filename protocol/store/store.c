@@ -3,6 +3,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "protocol/store/store_state.h"
 #include "protocol/trace.h"
 
@@ -323,7 +324,7 @@ static uint64_t store_snap_count(const struct store *store)
     uint64_t least =
         store->config.snap_rarely && *store->tree != NULL ? tree_node_count(*store->tree) / 4 : 0;
 
-    return store->config.snap_count > least ? store->config.snap_count : least;
+    return MAX(store->config.snap_count, least);
 }
 
 /* Choose at random when the next snapshot is due, so that servers do not all write one at once. */
@@ -569,11 +570,11 @@ bool store_is_settled(const struct store *store)
 
 struct store_backlog store_get_backlog(const struct store *store)
 {
-    return (struct store_backlog){
-        .batches = store->state == STORE_READY ? ring_count(&store->queue) : 0,
-        .batch_bytes = LOG_BATCH_BYTES,
-        .batch_us = store->took_us[0] < store->took_us[1] ? store->took_us[0] : store->took_us[1],
-        .replay_bytes = store->roll_bytes};
+    return (struct store_backlog){.batches =
+                                      store->state == STORE_READY ? ring_count(&store->queue) : 0,
+                                  .batch_bytes = LOG_BATCH_BYTES,
+                                  .batch_us = MIN(store->took_us[0], store->took_us[1]),
+                                  .replay_bytes = store->roll_bytes};
 }
 
 /* ---- completions ---- */

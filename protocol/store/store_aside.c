@@ -3,6 +3,7 @@
 
 #include "base/bits.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/store/store_state.h"
 #include "protocol/trace.h"
 
@@ -355,7 +356,7 @@ void store_aside_begin(struct store *store, struct fx *fx)
     aside->moving = true;
     aside->installing = true;
     aside->disturbed = false;
-    aside->accepted = store->accepted_epoch < 0 ? 0 : store->accepted_epoch;
+    aside->accepted = MAX(store->accepted_epoch, 0);
     aside->wall_ms = store->config.metrics != NULL ? store->config.metrics->wall_ms : 0;
     aside_count(store, &aside->files, &aside->size);
     store->job.change = SET_ASIDE;
@@ -468,7 +469,7 @@ void store_aside_boot(struct store *store, const struct input *in, struct fx *fx
         uint32_t number = aside_parse(view->name, NULL);
 
         /* Its number is not used again, even if an operator has removed some of its files. */
-        store->aside.number = number > store->aside.number ? number : store->aside.number;
+        store->aside.number = MAX(number, store->aside.number);
         if (number != 0 && number != last && view->dir == DIR_DATA) {
             aside_boot_set(store, in, view, fx); /* "about" sorts before all others */
             last = number;

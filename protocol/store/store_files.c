@@ -1,5 +1,6 @@
 /* store_files.c - the table of the store's files, and the effects on them. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "protocol/store/store_state.h"
 
@@ -360,7 +361,7 @@ void store_file_was_cut(struct store_file *file)
 {
     ENSURE(file->repair == REPAIR_CUT);
     file->repair = REPAIR_NONE;
-    file->size = file->size < file->cut ? file->size : file->cut;
+    file->size = MIN(file->size, file->cut);
     file->durable = file->size;
 }
 

@@ -1,6 +1,7 @@
 #include "protocol/store/store_keep.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "protocol/store/store_state.h"
 
 /* ---- lineage ---- */
@@ -57,7 +58,7 @@ static int64_t keep_committed(const struct store *store, int64_t last)
     if (!store->config.ensemble || zxid_epoch(last) == 0) {
         return last; /* a standalone server commits everything that it has synced */
     }
-    return store->committed_known < last ? store->committed_known : last;
+    return MIN(store->committed_known, last);
 }
 
 /* The last zxid that a new tree must contain. */

@@ -1,5 +1,6 @@
 #include "protocol/store/store_lineage.h"
 
+#include "base/minmax.h"
 #include "protocol/store/history.h"
 
 #include <string.h>
@@ -63,9 +64,9 @@ int64_t lineage_common(const struct lineage *own, const struct lineage *other)
         const struct lineage_epoch *same = lineage_find(other, mine->epoch);
 
         if (same != NULL && same->id == mine->id) {
-            int64_t both = mine->last_zxid < same->last_zxid ? mine->last_zxid : same->last_zxid;
+            int64_t both = MIN(mine->last_zxid, same->last_zxid);
 
-            common = both > common ? both : common;
+            common = MAX(both, common);
         }
     }
     return common;

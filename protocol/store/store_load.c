@@ -16,6 +16,7 @@
  * Source: Apache FileTxnSnapLog.restore, FileSnap.deserialize, QuorumPeer.loadDataBase; they check
  * less. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/store/store_state.h"
 #include "protocol/trace.h"
 
@@ -500,7 +501,7 @@ static void load_epochs(struct store *store, struct fx *fx)
 {
     struct store_job *job = &store->job;
     int64_t least = zxid_epoch(job->last_zxid);
-    int64_t current = job->current_read < least ? least : job->current_read;
+    int64_t current = MAX(job->current_read, least);
     int64_t accepted = job->accepted_read < 0 ? current : job->accepted_read;
 
     store->pledged = !store->trusted && store->mark.zxid >= 0;

@@ -2,6 +2,7 @@
 
 #include "base/codec/sums.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/prefetch.h"
 #include "protocol/request/request.h"
 #include "tree/txn.h"
@@ -320,8 +321,7 @@ static bool log_open(struct log_reader *reader)
     if (left < LOG_HEADER_BYTES && !reader->eof) {
         return false;
     }
-    struct span bytes =
-        span_make(reader->rest.at, left < LOG_HEADER_BYTES ? left : LOG_HEADER_BYTES);
+    struct span bytes = span_make(reader->rest.at, MIN(left, LOG_HEADER_BYTES));
 
     reader_init(&head, bytes, READER_MAX_DEFAULT);
     if (left >= LOG_HEADER_BYTES && reader_i32(&head) == LOG_MAGIC) {

@@ -2,6 +2,7 @@
 
 #include "base/codec/sums.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/store/store_note.h"
 #include "protocol/store/store_state.h"
 
@@ -156,13 +157,13 @@ static void mark_replace(struct store *store, struct fx *fx)
 static struct store_mark mark_now(struct store *store)
 {
     struct store_mark mark = {.zxid = store->durable_zxid,
-                              .accepted = store->accepted_epoch < 0 ? 0 : store->accepted_epoch};
+                              .accepted = MAX(store->accepted_epoch, 0)};
 
     if (store->serving) {
         store->committed_known = history_commit_zxid(store->history);
     }
     lineage_extend(&store->keep.lineage, store->accepted_epoch, store->durable_zxid);
-    mark.committed = store->committed_known < 0 ? 0 : store->committed_known;
+    mark.committed = MAX(store->committed_known, 0);
     return mark;
 }
 
@@ -246,8 +247,8 @@ void store_mark_install(struct store *store, struct fx *fx, int64_t zxid, int64_
     store->keep.standalone = false;
     store->keep.refused = false;
     store->committed_known = zxid; /* a leader sends what is committed */
-    store->mark = (struct store_mark){
-        .zxid = zxid, .committed = zxid, .accepted = accepted < 0 ? 0 : accepted};
+    store->mark =
+        (struct store_mark){.zxid = zxid, .committed = zxid, .accepted = MAX(accepted, 0)};
     mark_replace(store, fx);
 }
 

@@ -15,6 +15,7 @@
  * final name without a sync, so that a crash can leave a corrupt snapshot; here a file with the
  * final name is complete. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/store/store_state.h"
 #include "protocol/trace.h"
 
@@ -274,7 +275,7 @@ void store_snap_go(struct store *store, const struct input *in, struct fx *fx)
 void store_snap_log_grew(struct store *store, struct fx *fx)
 {
     struct store_snap *snap = &store->snap;
-    int64_t need = snap->zxid < store->appended_zxid ? snap->zxid : store->appended_zxid;
+    int64_t need = MIN(snap->zxid, store->appended_zxid);
 
     if (snap->phase == SNAP_WAIT && snap->purpose == SNAP_PERIODIC && store->durable_zxid >= need) {
         store_snap_rename(store, fx);

@@ -1,6 +1,7 @@
 #include "protocol/wire/wire_quorum.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #define PACKET_HEAD       16 /* type, zxid, length of the data */
 #define NULL_LENGTH       0xffffffffu
@@ -385,7 +386,7 @@ void wire_activate_put(struct bytes *bytes, enum packet_type type, int64_t zxid,
 enum err wire_auth_peek(struct span input)
 {
     uint8_t magic[8];
-    size_t len = input.len < sizeof magic ? input.len : sizeof magic;
+    size_t len = MIN(input.len, sizeof magic);
 
     wire_set_u64(magic, WIRE_AUTH_MAGIC);
     if (len > 0 && memcmp(input.at, magic, len) != 0) {

@@ -1,5 +1,6 @@
 /* zab_broadcast.c - a leader's broadcast: proposals, acknowledgements, commits, pings, syncs. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/trace.h"
 #include "protocol/zab/zab_peer.h"
 
@@ -89,7 +90,7 @@ uint64_t zab_leader_flight(const struct zab_leader *leader)
     uint64_t uncommitted = zab_backlog_behind(&leader->backlog, &leader->commit_place);
     uint64_t unlogged = zab_backlog_behind(&leader->backlog, &leader->log_place);
 
-    return uncommitted > unlogged ? uncommitted : unlogged;
+    return MAX(uncommitted, unlogged);
 }
 
 /* ---- acknowledgements and commits ---- */

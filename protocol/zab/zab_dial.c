@@ -1,6 +1,7 @@
 #include "protocol/zab/zab_dial.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 /* A newly elected leader is about to bind its port, so the first delays are short (1/16, 1/8, 1/4,
  * 1/2 of leaderConnectDelayDuringRetryMs). The total equals Apache's. */
@@ -190,5 +191,5 @@ enum reason zab_dial_on_time(struct zab_learner *learner, struct fx *fx, uint64_
 
 uint64_t zab_dial_wake_us(const struct zab_learner *learner)
 {
-    return learner->retry_at_us < learner->give_up_us ? learner->retry_at_us : learner->give_up_us;
+    return MIN(learner->retry_at_us, learner->give_up_us);
 }

@@ -1,6 +1,7 @@
 #include "protocol/zab/zab_faulty.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "protocol/trace.h"
 
 #define FAULTY_VIOLATIONS_MIN 3u
@@ -76,8 +77,7 @@ void zab_faulty_count(struct zab_faulty *faulty, struct fx *fx, struct zab_suspe
         return;
     }
     shift = peer->violations - FAULTY_VIOLATIONS_MIN;
-    peer->until_us =
-        now_us + (FAULTY_WAIT_MIN_US << (shift < FAULTY_SHIFT_MAX ? shift : FAULTY_SHIFT_MAX));
+    peer->until_us = now_us + (FAULTY_WAIT_MIN_US << MIN(shift, FAULTY_SHIFT_MAX));
     faulty_trace(fx, peer, suspect.address, why);
 }
 

@@ -1,6 +1,7 @@
 /* zab_figures.c - statistics of the connections to learners, for operators.
  *
  * Source: Apache LearnerHandler.getLearnerHandlerInfo, Leader.getObservingLearnersInfo. */
+#include "base/minmax.h"
 #include "protocol/zab/zab_peer.h"
 
 #include <string.h>
@@ -12,8 +13,7 @@ void zab_figures_begin(struct zab_peer *peer, const struct input *in)
     struct zab_peer_figures *figures = &peer->figures;
     size_t len = in->opened.peer.len;
 
-    figures->address_len =
-        (uint32_t)(len < ZAB_FIGURES_ADDRESS_MAX ? len : ZAB_FIGURES_ADDRESS_MAX);
+    figures->address_len = (uint32_t)MIN(len, ZAB_FIGURES_ADDRESS_MAX);
     if (figures->address_len > 0) {
         memcpy(figures->address, in->opened.peer.at, figures->address_len);
     }

@@ -8,6 +8,7 @@
  * the queue ended at a point of the history. When the queue has passed that place, the driver has
  * all commits up to that point. The reply to a later ping then shows that the learner has them. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/config/budget.h"
 #include "protocol/zab/zab_peer.h"
 
@@ -138,8 +139,7 @@ static uint64_t lag_memory_bytes(const struct zab_leader *leader, const struct z
         observers += LIST_ITEM(link, struct zab_peer, link)->observer;
     }
     ENSURE(observers > 0);
-    return budget_lag(leader->deps.config) /
-           (observers < LAG_OBSERVER_PARTS ? observers : LAG_OBSERVER_PARTS);
+    return budget_lag(leader->deps.config) / MIN(observers, LAG_OBSERVER_PARTS);
 }
 
 /* The files leave room for a snapshot, and for what the log takes until the next append to them.

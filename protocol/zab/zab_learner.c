@@ -1,6 +1,7 @@
 #include "protocol/zab/zab_learner.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/store/store_aside.h"
 #include "protocol/store/store_keep.h"
 #include "protocol/trace.h"
@@ -76,7 +77,7 @@ uint64_t zab_learner_back_off(struct zab_learner *learner, struct fx *fx, uint64
         zab_faulty_count(&learner->faulty, fx, sender, learner->left_why, now_us);
     }
     until_us = zab_faulty_until_us(&learner->faulty, sender);
-    return until_us > rejoin_us ? until_us : rejoin_us;
+    return MAX(until_us, rejoin_us);
 }
 
 /* Leave if zab_dial has returned a reason to give up. */
@@ -306,8 +307,7 @@ static int64_t learner_least_epoch(const struct zab_learner *learner)
         !store_is_trusted(store)) {
         return store_accepted_epoch(store);
     }
-    return zxid_epoch(last) > store_current_epoch(store) ? zxid_epoch(last)
-                                                         : store_current_epoch(store);
+    return MAX(zxid_epoch(last), store_current_epoch(store));
 }
 
 static void learner_on_leaderinfo(struct zab_learner *learner, struct fx *fx,
@@ -600,10 +600,10 @@ static void learner_on_activate(struct zab_learner *learner, struct fx *fx,
 static void learner_ack_trimmed(struct zab_learner *learner, struct bytes *out, int64_t durable)
 {
     int64_t trimmed = learner->deps.history->base_zxid;
-    int64_t last = trimmed < durable ? trimmed : durable;
+    int64_t last = MIN(trimmed, durable);
     int64_t start = zxid_make(learner->epoch, 0);
 
-    for (int64_t zxid = learner->acked > start ? learner->acked : start; zxid < last;) {
+    for (int64_t zxid = MAX(learner->acked, start); zxid < last;) {
         learner->acked = ++zxid;
         wire_packet_put(out, PACKET_ACK, zxid, span_make(NULL, 0));
     }

@@ -1,4 +1,5 @@
 #include "protocol/zab/zab_link.h"
+#include "base/minmax.h"
 
 /* After a corrupt length, the peer's pings look like parts of a long packet. They are far less. */
 #define PARTIAL_STEP_BYTES 4096u
@@ -61,7 +62,7 @@ static void link_measure_speed(struct zab_link *link, uint64_t now_us)
         uint64_t extra = link->carried_bytes * EXTRA_US / period_us;
         uint64_t most = link_share(link) * EXTRA_TIMES;
 
-        link->extra_bytes = extra < most ? extra : most;
+        link->extra_bytes = MIN(extra, most);
         link->carried_bytes = 0;
         link->carried_since_us = now_us;
     }

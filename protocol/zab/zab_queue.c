@@ -1,6 +1,7 @@
 #include "protocol/zab/zab_queue.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #define PIECE_SPARE_BYTES 4096u
 
@@ -13,7 +14,7 @@
 
 static uint64_t queue_least(uint64_t a, uint64_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 /* ---- pieces ---- */

@@ -7,6 +7,7 @@
 #include "protocol/zab/zab_resync.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/zab/zab_peer.h"
 
 /* The snapshot, and a single fsync, may each take this part of initLimit. The pace can fall, and
@@ -131,7 +132,7 @@ static struct resync_outlook resync_outlook_of(const struct zab_leader *leader,
         resync_us += received_us;
     }
     return (struct resync_outlook){.backlog_us = backlog_us,
-                                   .ready_us = resync_us < backlog_us ? resync_us : backlog_us};
+                                   .ready_us = MIN(resync_us, backlog_us)};
 }
 
 static struct acks resync_awaited(const struct zab_leader *leader, uint64_t now_us)

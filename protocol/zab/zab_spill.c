@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "base/text.h"
 
 #define SPILL_SUFFIX     ".tmp"
@@ -272,8 +273,8 @@ void zab_spill_read(struct zab_spill *spill, struct fx *fx, uint64_t about)
     if (spill->in.len > 0 && spill_missing(spill) > left) {
         spill->err = ERR_CHECKSUM; /* appends are whole records, so the length is corrupt */
     } else if (left > 0) {
-        about = about > spill_missing(spill) ? about : spill_missing(spill);
-        spill->read_bytes = about < left ? about : left;
+        about = MAX(about, spill_missing(spill));
+        spill->read_bytes = MIN(about, left);
         spill->read_tag = spills_tag(spill->all);
         fx_read(fx, DIR_DATA, spill_name(file->number, buffer), spill->read_offset,
                 spill->read_bytes, spill->read_tag);

@@ -14,6 +14,7 @@
  * to followers the proposals in flight; NEWLEADER. A tree, or the log, is streamed in pieces
  * between other work. What is committed meanwhile waits behind it in the learner's queue. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/config/budget.h"
 #include "protocol/store/store_keep.h"
 #include "protocol/trace.h"
@@ -287,7 +288,7 @@ static void sync_stream(struct zab_leader *leader, struct fx *fx, struct zab_pee
                         uint64_t now_us)
 {
     size_t queue_bytes = (size_t)leader->deps.config->peer_queue_bytes;
-    size_t piece_bytes = queue_bytes < SYNC_PIECE_BYTES ? queue_bytes : SYNC_PIECE_BYTES;
+    size_t piece_bytes = MIN(queue_bytes, SYNC_PIECE_BYTES);
     bool done = false;
 
     ENSURE(peer->image != NULL);

@@ -1,6 +1,7 @@
 #include "sim/browser/browser.h"
 
 #include "base/json.h"
+#include "base/minmax.h"
 #include "sim/browser/system.h"
 #include "sim/main.h"
 #include "sim/report/view/view.h"
@@ -140,8 +141,7 @@ static bool take_guests(struct scn_problem *problem)
     guests = calloc(count + 1, sizeof(const struct guest *));
     text_str(&why, copies == NULL || guests == NULL ? "out of memory" : "");
     for (uint32_t i = 0; copies != NULL && guests != NULL && why.len == 0 && i < count; i++) {
-        memcpy(&copies[i], terrarium_guests.guests[i],
-               size < sizeof(*copies) ? size : sizeof(*copies));
+        memcpy(&copies[i], terrarium_guests.guests[i], MIN(size, sizeof(*copies)));
         guests[i] = service_guest(&copies[i], &why);
     }
     if (copies == NULL || guests == NULL || why.len > 0 || count == 0) {

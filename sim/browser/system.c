@@ -1,4 +1,5 @@
 #include "sim/browser/system.h"
+#include "base/minmax.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -37,7 +38,7 @@ __wasi_errno_t __wasi_fd_write(__wasi_fd_t fd, const __wasi_ciovec_t *parts, siz
     *written = 0;
     for (size_t i = 0; i < count; i++) {
         size_t left = sizeof(said.at) - 1 - said.len;
-        size_t len = parts[i].buf_len < left ? parts[i].buf_len : left;
+        size_t len = MIN(parts[i].buf_len, left);
 
         memcpy(said.at + said.len, parts[i].buf, len);
         said.len += len;

@@ -1,5 +1,6 @@
 #include "sim/campaign/byzantine.h"
 
+#include "base/minmax.h"
 #include "sim/byzantine.h"
 #include "sim/campaign/summary.h"
 #include "sim/layers/layers.h"
@@ -170,8 +171,8 @@ static struct campaign_group total(const struct campaign_byzantine *sum, bool wi
         all.findings += group->findings;
         all.losses += group->losses;
         if (group->tested > 0) {
-            all.faulty = group->faulty > all.faulty ? group->faulty : all.faulty;
-            all.tolerated = group->tolerated > all.tolerated ? group->tolerated : all.tolerated;
+            all.faulty = MAX(group->faulty, all.faulty);
+            all.tolerated = MAX(group->tolerated, all.tolerated);
         }
     }
     return all;

@@ -1,6 +1,7 @@
 /* byzantine_table.c - prints the Byzantine part of a campaign's report, as text and as JSON. */
 #include "sim/campaign/byzantine.h"
 
+#include "base/minmax.h"
 #include "sim/byzantine.h"
 #include "sim/campaign/summary.h"
 #include "sim/load/host.h"
@@ -86,7 +87,7 @@ static int column_width(const struct campaign_byzantine *sum, uint32_t effect)
     for (uint32_t row = 0; row < CAMPAIGN_ROWS; row++) {
         int len = campaign_shows_row(sum, row) ? format_cell(sum, row, effect, buffer) : 0;
 
-        width = len > width ? len : width;
+        width = MAX(len, width);
     }
     return width;
 }

@@ -1,6 +1,7 @@
 #include "sim/campaign/confirm.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/load/guests.h"
 #include "sim/load/release.h"
 #include "sim/load/scenarios.h"
@@ -319,8 +320,7 @@ void confirm_run(const struct confirm_ask *ask, struct confirmation *result)
                                   .result = result,
                                   .scenario = reported,
                                   .first = 1,
-                                  .count = nearby.count / 2 < NEAR_REPORTED_MAX ? nearby.count / 2
-                                                                                : NEAR_REPORTED_MAX,
+                                  .count = MIN(nearby.count / 2, NEAR_REPORTED_MAX),
                                   .events_limit = NEAR_REPORTED_EVENTS + nearby.events / 4});
     }
     ENSURE(result->passed <= nearby.count);

@@ -1,5 +1,6 @@
 #include "sim/campaign/event_words.h"
 
+#include "base/minmax.h"
 #include "sim/scenario/verbs.h"
 #include "sim/world/program.h"
 
@@ -53,7 +54,7 @@ struct span event_words_of_line(struct span line)
     size_t score = 0;
     size_t from = 0;
 
-    line.len = line.len < LINE_BYTES ? line.len : LINE_BYTES;
+    line.len = MIN(line.len, LINE_BYTES);
     for (size_t at = 0; at < line.len;) {
         const struct token token = token_at(line, at);
 

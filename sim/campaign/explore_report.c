@@ -1,6 +1,7 @@
 #include "sim/campaign/explore_jobs.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "command/json.h"
 #include "sim/campaign/closing.h"
 #include "sim/campaign/explore_report.h"
@@ -215,7 +216,7 @@ static bool write_new(const struct explore_settings *settings, struct span text,
     bool good;
 
     len -= len > suffix && strcmp(name + len - suffix, FOLDERS_SUFFIX) == 0 ? suffix : 0;
-    len = len < SAVED_NAME_MAX ? len : SAVED_NAME_MAX;
+    len = MIN(len, SAVED_NAME_MAX);
     for (uint32_t nth = 1; file == NULL; nth++) {
         if (snprintf(path, PATH_MAX, "%s/%.*s-explored-%u" FOLDERS_SUFFIX, settings->save, (int)len,
                      name, nth) >= PATH_MAX) {

@@ -1,4 +1,5 @@
 #include "base/json.h"
+#include "base/minmax.h"
 #include "command/command.h"
 #include "sim/campaign/summary.h"
 #include "sim/load/guests.h"
@@ -456,8 +457,8 @@ static bool merge_fits(struct merge *merge, const struct campaign_report *report
         return merge_complain(merge,
                               "this summary is from a different run: its seed range differs");
     }
-    sum->first = report->first < sum->first ? report->first : sum->first;
-    sum->last = report->last > sum->last ? report->last : sum->last;
+    sum->first = MIN(report->first, sum->first);
+    sum->last = MAX(report->last, sum->last);
     return true;
 }
 

@@ -1,5 +1,6 @@
 #include "sim/campaign/observer.h"
 
+#include "base/minmax.h"
 #include "sim/campaign/event_words.h"
 #include "sim/layers/layers.h"
 #include "sim/programs/layer/decisions.h"
@@ -316,7 +317,7 @@ static void on_open(void *context, struct run *run)
 
     observer->whole = run;
     observer->run = guest_run_of(run);
-    observer->servers = servers < OBSERVED_MAX ? servers : OBSERVED_MAX;
+    observer->servers = MIN(servers, OBSERVED_MAX);
     if (observer->learned != NULL) {
         observer->learned->servers = observer->servers;
         sim_add_tap(observer->run->sim, EVENTS_WITH_WORDS, on_event, observer);

@@ -1,6 +1,7 @@
 #include "sim/campaign/others.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/campaign/summary.h"
 
 #include <ctype.h>
@@ -218,7 +219,7 @@ uint32_t others_choose(const struct others *others, const struct campaign_kind *
         for (uint32_t i = 0; i < group->kept_count; i++) {
             const uint64_t from_shown = distance(group, &group->kept[i], &group->kept[shown]);
 
-            apart[i] = from_shown < apart[i] ? from_shown : apart[i];
+            apart[i] = MIN(from_shown, apart[i]);
             farthest = apart[i] > apart[farthest] ? i : farthest;
         }
         if (apart[farthest] == 0) {

@@ -1,5 +1,6 @@
 #include "sim/campaign/shrink_watch.h"
 
+#include "base/minmax.h"
 #include "command/command.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
@@ -27,7 +28,7 @@ bool shrink_watch_has_time(struct shrink_watch *watch)
     const uint64_t used_us = spent_us(watch);
 
     if (watch->budget_us == 0) {
-        watch->budget_us = BUDGET_RUNS * used_us > BUDGET_US ? BUDGET_RUNS * used_us : BUDGET_US;
+        watch->budget_us = MAX(BUDGET_RUNS * used_us, BUDGET_US);
         watch->reserve_us = watch->budget_us / 2;
     }
     return used_us < watch->budget_us;

@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "command/json.h"
 #include "sim/campaign/closing.h"
 #include "sim/load/guests.h"
@@ -56,7 +57,7 @@ bool campaign_shard_take(const struct campaign_shard *shard, uint64_t *first, ui
     }
     each = count / shard->of;
     more = count % shard->of;
-    *first += shard->nth * each + (shard->nth < more ? shard->nth : more);
+    *first += shard->nth * each + MIN(shard->nth, more);
     *last = *first + each + (shard->nth < more ? 1 : 0) - 1;
     return true;
 }

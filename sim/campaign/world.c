@@ -1,6 +1,7 @@
 #include "sim/campaign/world.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "command/command.h"
 #include "sim/byzantine.h"
 #include "sim/campaign/known.h"
@@ -624,7 +625,7 @@ static uint32_t servers_most(const struct world_options *asked)
     for (ask.seed = 1; ask.seed <= SIZES_SAMPLE && most < ask.faulty; ask.seed++) {
         uint32_t servers = random_space(&ask, &text).servers;
 
-        most = servers > most ? servers : most;
+        most = MAX(servers, most);
     }
     bytes_drop(&text);
     return most;

@@ -6,6 +6,7 @@
  * The adapter reads the effects of each step. Its reaction can be another step of the program. */
 #include "sim/cluster/cluster_in.h"
 
+#include "base/minmax.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 #include "sim/service/service_client.h"
@@ -56,8 +57,7 @@ static void report(struct adapter *adapter, enum message_verdict verdict, const 
     text_format(&text,
                 "%s has printed a line that %s: ", sim_name(adapter->run->sim, adapter->process),
                 why);
-    text_quoted(&text,
-                span_make(line.at, line.len < LINE_SHOWN_BYTES ? line.len : LINE_SHOWN_BYTES));
+    text_quoted(&text, span_make(line.at, MIN(line.len, LINE_SHOWN_BYTES)));
     text_str(&text, line.len > LINE_SHOWN_BYTES ? "..." : "");
     fx_trace(adapter->fx, CLUSTER_TRACE_WRONG, verdict == MESSAGE_WRONG_ECHO, 0, 0,
              span_make(buffer, text.len));

@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/service/service_wire.h"
 
 #define ERROR_NO_KEY   20
@@ -106,8 +107,8 @@ void message_put_init(const struct guest_run *run, uint32_t node, struct bytes *
 
 static bool are_neighbours(const struct cluster_run *cluster, uint32_t one, uint32_t other)
 {
-    uint32_t low = one < other ? one : other;
-    uint32_t high = one < other ? other : one;
+    uint32_t low = MIN(one, other);
+    uint32_t high = MAX(one, other);
     uint32_t side = 1;
 
     while (side * side < cluster->node_count) {

@@ -2,6 +2,7 @@
  * derives. Results are taken in the order of the worlds, so timing has no effect on the search. */
 #include "sim/campaign/guided.h"
 
+#include "base/minmax.h"
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/campaign/guided_report.h"
@@ -130,8 +131,7 @@ static bool run_worlds(struct guided *guided, const struct genome_file *files, u
     uint32_t jobs = (uint32_t)guided->settings->jobs;
     const struct workers_plan plan = {.count = guided->over ? 0 : count,
                                       .jobs = jobs,
-                                      .window =
-                                          SLOTS_PER_JOB * (jobs < JOBS_ALIKE ? JOBS_ALIKE : jobs),
+                                      .window = SLOTS_PER_JOB * MAX(jobs, JOBS_ALIKE),
                                       .slot_bytes = guided_slot_bytes(guided->report.places),
                                       .cpu_s = CAMPAIGN_WORLD_CPU_S,
                                       .context = guided,

@@ -3,6 +3,7 @@
  *
  * Source: maelstrom.core, for the phases of a test. */
 #include "base/array.h"
+#include "base/minmax.h"
 #include "base/nearest.h"
 #include "base/rand.h"
 #include "sim/cluster/cluster.h"
@@ -121,8 +122,7 @@ static void put_nemesis(const struct maelstrom_test *test, struct text *out)
     const bool has_rings =
         test->nodes > 2 && !quirks_have(quirks_of_release(cli_release()), QUIRK_CLEAN_SPLITS);
     const uint64_t longest_ms = test->seconds * 1000 / (test->fault_count + 1);
-    const uint64_t period_ms =
-        test->interval_us / 1000 < longest_ms ? test->interval_us / 1000 : longest_ms;
+    const uint64_t period_ms = MIN(test->interval_us / 1000, longest_ms);
 
     for (uint64_t i = 0; test->fault_count > 0 && (i + 1) * period_ms <= test->seconds * 1000;
          i++) {

@@ -1,5 +1,6 @@
 #include "sim/history/history_edn.h"
 
+#include "base/minmax.h"
 #include "base/nearest.h"
 
 /* history_edn.c - splits EDN into forms, without recursion or allocation. */
@@ -250,7 +251,7 @@ enum edn_format edn_format_of(struct span text)
 {
     struct span start = edn_skip(text, "");
 
-    text.len = text.len < EDN_LOOK_BYTES ? text.len : EDN_LOOK_BYTES;
+    text.len = MIN(text.len, EDN_LOOK_BYTES);
     if (edn_has_maps(start)) {
         return EDN_FORMAT_MAPS;
     }

@@ -1,5 +1,6 @@
 #include "base/array.h"
 #include "base/json.h"
+#include "base/minmax.h"
 #include "sim/history/jepsen_file.h"
 
 /* history_jepsen.c - turns Jepsen's operations into the events of a history.
@@ -145,7 +146,7 @@ static bool jepsen_refuse(struct jepsen *read, const struct edn_form *f, const c
 
     text_init(&why, buffer, sizeof(buffer));
     text_str(&why, ":f must be an operation of a register, mutex, set or counter, but :");
-    text_quoted(&why, span_make(word.at, word.len < 24 ? word.len : 24));
+    text_quoted(&why, span_make(word.at, MIN(word.len, 24)));
     text_format(&why, " belongs to a history of %s", advice);
     return jepsen_fail(&read->file, f->start, f->kind == EDN_ABSENT ? ":f is missing" : buffer);
 }

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "sim/history/history_search.h"
 
 /* history_path.c - enters and leaves the nodes of the search, and learns from dead ends. */
@@ -231,7 +232,7 @@ void search_settle(struct search *search)
         }
     }
     search->open_at = node->point;
-    search->furthest = node->point > search->furthest ? node->point : search->furthest;
+    search->furthest = MAX(node->point, search->furthest);
     node->detoured = HISTORY_NONE;
     node->phase = SEARCH_DUE;
     node->next = 0;

@@ -1,5 +1,6 @@
 #include "sim/history/history_search.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 /* history_search.c - a depth-first search for a linearization of a kv key, a counter or a lock.
  *
@@ -116,7 +117,7 @@ static void search_step_sum(struct search *search)
     if (lack == 0) {
         search_apply(search, &model->transitions[node->detoured], pool);
     } else {
-        search_extend(search, node->detoured, lack, first_pool > pool ? first_pool : pool, pool);
+        search_extend(search, node->detoured, lack, MAX(first_pool, pool), pool);
     }
 }
 
@@ -337,7 +338,7 @@ enum history_verdict history_decide_search(struct history_work *work, struct his
         return HISTORY_UNDECIDED;
     }
     if (model.pool_count > 0 && (model.service != HISTORY_COUNTER || model.bounded)) {
-        quick = quick < search_steps_left(work) / 2 ? quick : search_steps_left(work) / 2;
+        quick = MIN(quick, search_steps_left(work) / 2);
         verdict = search_run(work, &model, false, quick, stuck);
         if (verdict != HISTORY_UNDECIDED) {
             return verdict;

@@ -1,4 +1,5 @@
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/history/history_in.h"
 
 /* history_words.c - puts operations and results into sentences. */
@@ -18,8 +19,7 @@ static void words_name(const struct history_ops *history, uint32_t index, struct
         text_char(text, '"');
         return;
     }
-    text_quoted(text,
-                span_make(name.at, name.len < WORDS_NAME_BYTES ? name.len : WORDS_NAME_BYTES));
+    text_quoted(text, span_make(name.at, MIN(name.len, WORDS_NAME_BYTES)));
     text_str(text, name.len > WORDS_NAME_BYTES ? "..." : name.len == 0 ? "\"\"" : "");
 }
 

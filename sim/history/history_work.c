@@ -1,5 +1,6 @@
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/history/history_in.h"
 
 /* history_work.c - the checker's scratch memory, sorting and numbering of values. */
@@ -102,8 +103,7 @@ bool history_sort(struct history_work *work, struct history_pair *pairs, uint32_
         for (uint32_t at = 0; at < count; at += 2 * width) {
             uint32_t left = count - at;
 
-            history_merge(from + at, to + at, left < width ? left : width,
-                          left < 2 * width ? left : 2 * width);
+            history_merge(from + at, to + at, MIN(left, width), MIN(left, 2 * width));
         }
         to = from;
         from = merged;

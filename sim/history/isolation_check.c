@@ -1,4 +1,5 @@
 /* isolation_check.c - runs the stages of the checker, and chooses the finding to report. */
+#include "base/minmax.h"
 #include "sim/history/isolation_in.h"
 
 struct check {
@@ -200,7 +201,7 @@ static void count_conflicts(struct check *check)
             uint32_t *end =
                 &ends[isolation_key_of(history, step)][isolation_appends(history, step)];
 
-            *end = txn->completed > *end ? txn->completed : *end;
+            *end = MAX(txn->completed, *end);
         }
         check->result->conflicts += conflicts;
         check->result->outcomes[txn->outcome]++;

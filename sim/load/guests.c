@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* dlinfo */
 #include "sim/load/guests.h"
 
+#include "base/minmax.h"
 #include "command/command.h"
 #include "sim/layers/layers.h"
 #include "sim/load/file_hash.h"
@@ -165,7 +166,7 @@ static const struct guest *copy_of(const struct guest *guest, size_t size)
     struct guest *copy = calloc(1, sizeof(*copy));
 
     if (copy != NULL) {
-        memcpy(copy, guest, size < sizeof(*copy) ? size : sizeof(*copy));
+        memcpy(copy, guest, MIN(size, sizeof(*copy)));
     }
     return copy;
 }

@@ -1,5 +1,6 @@
 /* pipe_exchange.c - sends a request to the program and receives its response, as a line or in a
  * frame. No output of the program, and no lack of it, makes the simulator wait without a limit. */
+#include "base/minmax.h"
 #include "sim/pipe/pipe_in.h"
 
 #include <errno.h>
@@ -35,8 +36,7 @@ static enum pipe_outcome garbled(struct wait *wait, const char *what)
     text_format(wait->why, "the guest program %s; print other output to standard error", what);
     if (output.len > 0) {
         text_str(wait->why, "; the program wrote: ");
-        text_quoted(wait->why,
-                    span_make(output.at, output.len < SHOWN_MAX ? output.len : SHOWN_MAX));
+        text_quoted(wait->why, span_make(output.at, MIN(output.len, SHOWN_MAX)));
     }
     return PIPE_GARBLED;
 }

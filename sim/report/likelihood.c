@@ -1,5 +1,6 @@
 #include "sim/report/likelihood.h"
 
+#include "base/minmax.h"
 #include "command/command.h"
 #include "sim/load/guests.h"
 #include "sim/search/likely/likely.h"
@@ -120,7 +121,7 @@ void cli_likely(const struct cli_page *page, const struct run *run, const struct
     }
     likely = likely_make(scenario, report->seed, page->copies);
     if (likely != NULL) {
-        end = play_moments(likely, jobs > CLI_JOBS_MAX ? CLI_JOBS_MAX : jobs,
+        end = play_moments(likely, MIN(jobs, CLI_JOBS_MAX),
                            page->copies == 0 ? CPU_US_MAX : UINT64_MAX);
     }
     if (end == KNOWN && !likely_is_certain(likely)) {

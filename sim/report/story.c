@@ -1,5 +1,6 @@
 #include "sim/report/story.h"
 
+#include "base/minmax.h"
 #include "sim/report/evidence.h"
 #include "sim/support/demangle.h"
 
@@ -18,7 +19,7 @@ static void print_lines(FILE *out, const struct run_story_line *lines, uint32_t 
     int width = 2;
 
     for (uint32_t i = 0; i < count; i++) {
-        width = (int)strlen(lines[i].process) > width ? (int)strlen(lines[i].process) : width;
+        width = MAX((int)strlen(lines[i].process), width);
     }
     for (uint32_t i = 0; i < count; i++) {
         print_time(out, &lines[i]);

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "sim/scenario/scenario_in.h"
 
 #include <inttypes.h>
@@ -128,7 +129,7 @@ static uint32_t head_tokens(const struct scn_line *line)
                          : 1;
 
     count = line->ending ? 4 : count; /* at end by TIME */
-    return count < line->token_count ? count : line->token_count;
+    return MIN(count, line->token_count);
 }
 
 static void print_line(const struct scn_line *line, struct bytes *out)

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "sim/scenario/date.h"
 #include "sim/scenario/feature_list.h"
 #include "sim/scenario/scenario_in.h"
@@ -48,7 +49,7 @@ static void check_latency(struct scn_parse *parse, const struct scn_arg *given)
 
     if (is_outside(arg, 0, LATENCY_MAX_US)) {
         warn_if(parse, true, arg, "a latency is at most 4294s, which is used instead of ");
-        arg->number = arg->number < LATENCY_MAX_US ? arg->number : LATENCY_MAX_US;
+        arg->number = MIN(arg->number, LATENCY_MAX_US);
         arg->number_high = LATENCY_MAX_US;
     }
 }

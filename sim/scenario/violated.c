@@ -1,10 +1,11 @@
 #include "sim/scenario/violated.h"
+#include "base/minmax.h"
 
 #define COMPARED_BYTES 190u /* a longer name may have been cut */
 
 bool violated_is(struct span violated, struct span name)
 {
-    const size_t len = name.len < COMPARED_BYTES ? name.len : COMPARED_BYTES;
+    const size_t len = MIN(name.len, COMPARED_BYTES);
 
     return len > 0 && violated.len >= len && memcmp(violated.at, name.at, len) == 0 &&
            (violated.len == len || len == COMPARED_BYTES || violated.at[len] == ':');

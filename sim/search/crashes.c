@@ -1,6 +1,7 @@
 #include "sim/search/crashes.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "command/command.h"
 #include "sim/search/verdict.h"
 #include "sim/world/abandon.h"
@@ -55,7 +56,7 @@ static void on_tick(int number)
 
     (void)number;
     if (serial == 0 || serial != endless.serial) {
-        endless.longest = endless.ticks > endless.longest ? endless.ticks : endless.longest;
+        endless.longest = MAX(endless.ticks, endless.longest);
         endless.serial = serial;
         endless.ticks = 0;
     } else if (++endless.ticks >= (endless.found && later < TICKS_FIRST ? later : TICKS_FIRST)) {

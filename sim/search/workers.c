@@ -3,6 +3,7 @@
 #define _GNU_SOURCE /* pipe2 */
 #include "sim/search/workers.h"
 
+#include "base/minmax.h"
 #include "sim/load/guests.h"
 #include "sim/search/crashes.h"
 #include "sim/search/stop.h"
@@ -300,7 +301,7 @@ static enum workers_end run_here(const struct workers_plan *plan, void *slot)
 enum workers_end workers_run(const struct workers_plan *plan, const char **why)
 {
     const size_t shared_bytes = (sizeof(struct shared) + HEAD_BYTES - 1) / HEAD_BYTES * HEAD_BYTES;
-    uint32_t jobs = plan->jobs < WORKERS_MAX ? plan->jobs : WORKERS_MAX;
+    uint32_t jobs = MIN(plan->jobs, WORKERS_MAX);
     struct pool pool = {.plan = plan,
                         .jobs = jobs < plan->count ? jobs : (uint32_t)plan->count,
                         .window = plan->window != 0 ? plan->window : WINDOW_PER_JOB * jobs + 1,

@@ -1,6 +1,7 @@
 #include "sim/service/service_in.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/runner/builtin.h"
 
 /* service_checks.c - records the history, and runs the check `linearizable`.
@@ -162,7 +163,7 @@ static void on_check(struct sim *sim, void *context, uint64_t argument)
     (void)sim;
     (void)argument;
     checks->scheduled = false;
-    check_history(run, budget < checks->budget ? budget : checks->budget, &result);
+    check_history(run, MIN(budget, checks->budget), &result);
     checks->cost = result.steps + state->history.event_count;
     checks->credit -= (int64_t)checks->cost;
     if (result.verdict == HISTORY_UNDECIDED) {

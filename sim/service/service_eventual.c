@@ -1,6 +1,7 @@
 /* service_eventual.c - the check `eventual`, for a set or counter whose servers may lag. */
 #include "sim/service/service_in.h"
 
+#include "base/minmax.h"
 #include "sim/scenario/scenario.h"
 
 #define CHECK "eventual"
@@ -48,7 +49,7 @@ static void check_sum(struct guest_run *run, const struct service_task *read, in
     struct service_run *state = service_run(run);
     struct service_eventual *all = &state->eventual;
     uint64_t calm_from_us = sim_now(run->sim) - service_calm_us(run);
-    uint64_t from_us = all->added_us > calm_from_us ? all->added_us : calm_from_us;
+    uint64_t from_us = MAX(all->added_us, calm_from_us);
     bool overdue = from_us + state->recovery_us <= read->began_us;
     enum history_verdict verdict = HISTORY_HOLDS;
     char buffer[256];
@@ -194,12 +195,12 @@ static void check_read(struct guest_run *run, const struct service_task *read,
         return;
     }
     for (struct service_added *it = all->first; it != NULL; it = it->next) {
-        uint64_t from_us = it->acknowledged_us > calm_from_us ? it->acknowledged_us : calm_from_us;
+        uint64_t from_us = MAX(it->acknowledged_us, calm_from_us);
         uint64_t *last_us = it->seen_by == all->reads ? &it->seen_us : &it->missed_us;
         bool overdue =
             it->acknowledged && from_us + service_run(run)->recovery_us <= read->began_us;
 
-        *last_us = read->began_us > *last_us ? read->began_us : *last_us;
+        *last_us = MAX(read->began_us, *last_us);
         any = any || it->acknowledged;
         any_overdue = any_overdue || overdue;
         if (!it->acknowledged || it->seen_by == all->reads) {

@@ -1,6 +1,7 @@
 /* service_progress.c - the check `responsive`, the condition `progressed`, and survives=. */
 #include "sim/service/service_in.h"
 
+#include "base/minmax.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 #include "sim/scenario/scenario.h"
@@ -112,7 +113,7 @@ static uint64_t recovered_for_us(struct guest_run *run, const struct guest_set *
     if (since_us >= now_us) {
         return 0;
     }
-    return calm_us < now_us - since_us ? calm_us : now_us - since_us;
+    return MIN(calm_us, now_us - since_us);
 }
 
 uint64_t service_calm_us(struct guest_run *run)
@@ -208,7 +209,7 @@ void service_checks_waited(struct guest_run *run, struct service_client *client,
         return;
     }
     waited_us += task->origin == FROM_VERIFY ? service->timeout_us / CLIENT_PAUSE_DIVISOR : 0;
-    streak->waited_us += waited_us < calm_us ? waited_us : calm_us;
+    streak->waited_us += MIN(waited_us, calm_us);
     streak->first_us = streak->count++ == 0 ? sim_now(run->sim) : streak->first_us;
     if (has_waited_too_long(run, streak,
                             guest_set_count(&failed) > 0 ||

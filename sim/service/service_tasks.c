@@ -1,6 +1,7 @@
 #include "sim/service/service_in.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
@@ -120,7 +121,7 @@ static void choose_times(const struct guest_run *run, const struct service_clien
         /* Every server has failed in each round, so the timeout may be too short for this world. */
         uint32_t rounds = client->streaks[writes].count / order->server_count;
 
-        order->timeout_us <<= rounds < DOUBLINGS_MAX ? rounds : DOUBLINGS_MAX;
+        order->timeout_us <<= MIN(rounds, DOUBLINGS_MAX);
     } else if (task->origin == FROM_PROBE) { /* its program may still have an earlier request */
         order->timeout_us *= 2;
     } else if (client->timeout_us != 0) {

@@ -1,5 +1,6 @@
 #include "sim/support/bump.h"
 
+#include "base/minmax.h"
 #include "sim/support/pages.h"
 
 #include <stdlib.h>
@@ -62,7 +63,7 @@ static struct bump_chunk *bump_chunk_get(const struct bump *bump, size_t rounded
         size = bump->chunks->size + 16 < BUMP_CHUNK_BYTES_MAX / 2 ? (bump->chunks->size + 16) * 2
                                                                   : BUMP_CHUNK_BYTES_MAX;
     }
-    size = rounded + 16 > size ? rounded + 16 : size;
+    size = MAX(rounded + 16, size);
     if (size >= BUMP_HUGE_BYTES) {
         align = BUMP_HUGE_BYTES;
         size = (size + align - 1) / align * align;

@@ -1,6 +1,7 @@
 #include "sim/support/excerpt.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 
 /* The length of the character at `at`; 0 if it is malformed or invisible. */
 static size_t visible_size(struct span bytes, size_t at)
@@ -52,7 +53,7 @@ void excerpt_put_quoted(struct text *text, struct span bytes, size_t width)
         } else {
             text_quoted(text, span_make(bytes.at + at, 1));
         }
-        at += size > 1 ? size : 1;
+        at += MAX(size, 1);
     }
     text_str(text, at < bytes.len ? "\"..." : "\"");
 }

@@ -1,6 +1,7 @@
 /* arrive.c - the receiving side of one direction of a connection (flow.c): arrival, delays, and
  * delivery to the process. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/faults.h"
 #include "sim/world/world.h"
 
@@ -124,7 +125,7 @@ static enum sim_verdict arrive_tell_receive(struct sim *sim, struct sim_conn *co
             return SIM_DROP;
         }
         if (conn->breaks != breaks) { /* a tap has broken the connection before this record */
-            sim_flow_remove(flow, passage.start > shown ? passage.start : shown, flow->arrived);
+            sim_flow_remove(flow, MAX(passage.start, shown), flow->arrived);
             while (ring_count(&flow->passages) > 0) {
                 ring_pop(&flow->passages);
             }
@@ -195,7 +196,7 @@ static uint64_t arrive_unread_us(const struct sim_flow *flow)
 {
     uint64_t sent_us = sim_flow_segment(flow, 0)->sent_us;
 
-    return sent_us > flow->read_us ? sent_us : flow->read_us;
+    return MAX(sent_us, flow->read_us);
 }
 
 static void arrive_bytes(struct sim *sim, struct sim_conn *conn, uint32_t side)
@@ -433,7 +434,7 @@ static uint64_t arrive_received(const struct sim *sim, const struct sim_conn *co
          i++) {
         end = sim_flow_segment(flow, i)->end;
     }
-    return (end < full ? end : full) - flow->taken;
+    return MIN(end, full) - flow->taken;
 }
 
 /* Has the peer's FIN reached the socket of the end `side`, which is not being read? */
@@ -528,7 +529,7 @@ void sim_flow_took(struct sim *sim, struct sim_conn *conn, uint32_t side, uint64
     struct sim_end *receiver = &conn->ends[1 - side];
     uint64_t offered = flow->arrived - flow->taken;
 
-    flow->taken += taken < offered ? taken : offered;
+    flow->taken += MIN(taken, offered);
     flow->offered = flow->arrived;
     flow->offered_mono_us = sim->processes[receiver->process]->step_mono_us;
     flow->taken_mono_us = taken > 0 ? flow->offered_mono_us : flow->taken_mono_us;

@@ -9,6 +9,7 @@
  * drift remains. While the clocks stand still, base_us does not change, and the wall clock makes up
  * for that time later. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/faults.h"
 #include "sim/world/world.h"
 
@@ -92,8 +93,8 @@ void sim_set_clock(struct sim *sim, uint32_t process, const struct sim_clock *cl
         p->frozen_us += (int64_t)clock_passed(p, sim->now_us);
         p->thawed_us = sim->now_us;
     }
-    p->slowest_ppm = clock->rate_ppm < p->slowest_ppm ? clock->rate_ppm : p->slowest_ppm;
-    p->fastest_ppm = clock->rate_ppm > p->fastest_ppm ? clock->rate_ppm : p->fastest_ppm;
+    p->slowest_ppm = MIN(clock->rate_ppm, p->slowest_ppm);
+    p->fastest_ppm = MAX(clock->rate_ppm, p->fastest_ppm);
     if (!clock->frozen) {
         p->base_wall_us += p->frozen_us;
         p->frozen_us = 0;

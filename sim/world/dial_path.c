@@ -3,6 +3,7 @@
  * A connection through a proxy is like any other while its target answers. Otherwise the proxy
  * answers alone, and the connection is `stranded`: its dialer can send, and nothing arrives. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/world.h"
 
 struct sim_dial_path sim_get_dial_path(const struct sim *sim, uint32_t from, uint32_t to)
@@ -103,7 +104,7 @@ bool sim_handshake_continues(struct sim *sim, struct sim_conn *conn,
     sim_impact_if(sim, true, SIM_IMPACT_HANDSHAKE, from, to);
     conn->round_trips++;
     syn->due_us = back_us + sim_link_delay(sim, from, to, DRAW_SYN);
-    flow->last_due_us = syn->due_us > flow->last_due_us ? syn->due_us : flow->last_due_us;
+    flow->last_due_us = MAX(syn->due_us, flow->last_due_us);
     sim_flow_arm(sim, conn, 0);
     return true;
 }

@@ -1,5 +1,6 @@
 /* event.c - the total order of events, and individually scheduled events. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/world.h"
 
 #define SCHEDULED_NONE       UINT32_MAX
@@ -24,8 +25,7 @@ static void event_push(struct sim *sim, uint64_t *token, uint64_t due_us, uint64
 void sim_arm(struct sim *sim, uint64_t *token, uint64_t due_us, enum sim_source source,
              uint32_t index)
 {
-    event_push(sim, token, due_us < sim->now_us ? sim->now_us : due_us,
-               event_payload(source, index));
+    event_push(sim, token, MAX(due_us, sim->now_us), event_payload(source, index));
 }
 
 void sim_hold(struct sim *sim, struct sim_process *p, uint64_t *token, enum sim_source source,

@@ -9,6 +9,7 @@
  * sent; the receiver gets a span of the buffer. A codec, if there is one, reads the bytes in
  * place. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/world.h"
 
 #define FLOW_ROOM_FIRST 256u
@@ -82,7 +83,7 @@ void sim_flow_arm(struct sim *sim, struct sim_conn *conn, uint32_t side)
         return;
     }
     due_us = sim_flow_due_us(flow);
-    due_us = due_us < sim->now_us ? sim->now_us : due_us;
+    due_us = MAX(due_us, sim->now_us);
     if (flow->token == 0 || flow->armed_us > due_us) {
         flow->armed_us = due_us;
         sim_arm(sim, &flow->token, due_us, SOURCE_FLOW, conn->index * 2 + side);
@@ -382,7 +383,7 @@ static bool flow_send_judged(struct sim *sim, struct sim_conn *conn, uint32_t si
     }
     if (verdict == SIM_CRASH_BEFORE) {
         flow_recall(flow, from);
-        flow->sent = flow->arrived <= from ? from : flow->arrived;
+        flow->sent = MAX(flow->arrived, from);
         return false;
     }
     flow_release(sim, conn, side, to, event->record);

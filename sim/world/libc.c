@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "sim/world/libc.h"
+#include "base/minmax.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -84,7 +85,7 @@ static void *own_realloc(void *at, size_t size)
     }
     grown = take(size);
     if (grown != NULL && at != NULL) {
-        memcpy(grown, at, size_of(at) < size ? size_of(at) : size);
+        memcpy(grown, at, MIN(size_of(at), size));
         own_free(at);
     }
     return grown;

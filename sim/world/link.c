@@ -1,5 +1,6 @@
 /* link.c - links between two hosts: chooses the delays and faults of each segment or datagram. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/faults.h"
 #include "sim/world/world.h"
 
@@ -45,7 +46,7 @@ void sim_pairs_grow(struct sim *sim)
 
 static uint64_t link_later(uint64_t one, uint64_t other)
 {
-    return one > other ? one : other;
+    return MAX(one, other);
 }
 
 /* A segment that was held back gets a new arrival time, and the later ones wait behind it. */
@@ -79,7 +80,7 @@ void sim_link_forget(struct sim *sim, const struct sim_conn *conn)
             sim_pair_at(sim, conn->ends[side].process, conn->ends[1 - side].process);
         uint64_t stale_us = conn->flows[side].stale_us;
 
-        stale_us = stale_us < sim->now_us ? stale_us : sim->now_us;
+        stale_us = MIN(stale_us, sim->now_us);
         if (conn->ends[1 - side].open) {
             pair->delivered_us = link_later(pair->delivered_us, stale_us);
         }
@@ -210,7 +211,7 @@ uint64_t sim_link_busy(struct sim *sim, uint32_t from, uint32_t to, uint64_t len
     if (pair->link.kib_s == 0) {
         return 0;
     }
-    pair->busy_us = pair->busy_us < sim->now_us ? sim->now_us : pair->busy_us;
+    pair->busy_us = MAX(pair->busy_us, sim->now_us);
     pair->busy_us += len * 1000000 / ((uint64_t)pair->link.kib_s * 1024);
     pair->narrow_bytes += len;
     return pair->busy_us - sim->now_us;

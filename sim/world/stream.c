@@ -10,6 +10,7 @@
  * sends to it gets a reset once the host is back, or after SIM_FATAL_US. The ends of programs have
  * the timeouts of tcp.c instead. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/support/shared_codec.h"
 #include "sim/world/twin.h"
 #include "sim/world/world.h"
@@ -378,7 +379,7 @@ void sim_stream_dial(struct sim *sim, struct sim_process *p, const struct effect
     }
     conn->ends[0].port = p->program != NULL ? (uint16_t)effect->b : sim_stream_next_port(p);
     conn->ends[1].process = target;
-    host.len = host.len > SIM_NAME_MAX ? SIM_NAME_MAX : host.len;
+    host.len = MIN(host.len, SIM_NAME_MAX);
     memcpy(conn->host, host.at == NULL ? (const uint8_t *)"" : host.at, host.len);
     conn->host[host.len] = '\0';
     if (target == SIM_NONE) {
@@ -766,9 +767,9 @@ static void stream_widen(struct sim *sim, struct sim_conn *conn, uint32_t side,
     for (uint32_t i = 0; i < flow->segment_count; i++) {
         struct sim_segment *segment = sim_flow_segment(flow, i);
 
-        segment->due_us = segment->due_us < soon_us ? segment->due_us : soon_us;
+        segment->due_us = MIN(segment->due_us, soon_us);
     }
-    flow->last_due_us = flow->last_due_us < soon_us ? flow->last_due_us : soon_us;
+    flow->last_due_us = MIN(flow->last_due_us, soon_us);
     if (flow->segment_count > 0 && !flow->waiting) {
         sim_flow_arm(sim, conn, side);
     }
@@ -874,5 +875,5 @@ uint64_t sim_broken_us(const struct sim *sim, uint32_t a, uint32_t b)
     uint64_t there_us = sim_pair_at(sim, a, b)->broken_us;
     uint64_t back_us = sim_pair_at(sim, b, a)->broken_us;
 
-    return there_us > back_us ? there_us : back_us;
+    return MAX(there_us, back_us);
 }

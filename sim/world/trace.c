@@ -8,6 +8,7 @@
  * messages adds every trace event and the essential records that are sent; full adds every record,
  * input and effect. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "sim/support/shared_codec.h"
 #include "sim/world/content.h"
@@ -88,8 +89,7 @@ static void trace_bytes(struct text *text, const char *name, struct span bytes)
     trace_gap(text);
     text_str(text, name);
     text_str(text, "=\"");
-    text_quoted(text,
-                span_make(bytes.at, bytes.len < TRACE_BYTES_MAX ? bytes.len : TRACE_BYTES_MAX));
+    text_quoted(text, span_make(bytes.at, MIN(bytes.len, TRACE_BYTES_MAX)));
     text_char(text, '"');
     if (bytes.len > TRACE_BYTES_MAX) {
         trace_field(text, "len", bytes.len);

@@ -1,6 +1,7 @@
 /* world.c - opens a world, manages its processes and taps, and runs its event loop. */
 #include "sim/world/world.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/abandon.h"
 #include "sim/world/isolate.h"
 #include "sim/world/twice.h"
@@ -462,7 +463,7 @@ static void world_outside(struct sim *sim, uint64_t until_us)
         if (due_us > sim->now_us) {
             uint64_t look_us = sim->now_us + OUTSIDE_LOOK_US;
 
-            if (outside->next(outside->context, due_us < look_us ? due_us : look_us, &event)) {
+            if (outside->next(outside->context, MIN(due_us, look_us), &event)) {
                 sim_outside_read_clock(sim);
                 sim_outside_take(sim, &event);
             }

@@ -1,6 +1,7 @@
 #include "sim/zk/zk_ledger.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/sim.h"
 
 void zk_ledger_init(struct zk_ledger *ledger, struct mem *mem)
@@ -165,7 +166,7 @@ int64_t zk_ledger_common(const struct zk_ledger *ledger, int64_t a, int64_t b)
         int64_t *later = a > b ? &a : &b;
 
         if (zxid_epoch(a) == zxid_epoch(b)) {
-            return a < b ? a : b;
+            return MIN(a, b);
         }
         *later = zk_ledger_before(ledger, zxid_make(zxid_epoch(*later), 1));
     }

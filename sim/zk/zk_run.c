@@ -1,4 +1,5 @@
 /* zk_run.c - looks things up in the state of a run, and adds its clients and sessions. */
+#include "base/minmax.h"
 #include "sim/runner/builtin.h"
 #include "sim/zk/zk_family.h"
 
@@ -49,7 +50,7 @@ static void view_program(const struct zk_run *zk, uint32_t process, struct serve
 {
     const struct zk_server *server = &zk->servers[process];
     const struct zk_observed *seen = &zk->programs.processes[process].now;
-    int64_t last = seen->last > seen->written ? seen->last : seen->written;
+    int64_t last = MAX(seen->last, seen->written);
 
     *view = (struct server_view){.sid = zk_sid(zk, process),
                                  .role = server->role,
@@ -167,8 +168,8 @@ int64_t zk_client_timeout_ms(const struct zk_run *zk, const struct zk_client *cl
 {
     int64_t wanted_ms = client->asked_ms;
 
-    wanted_ms = wanted_ms < zk->config.min_session_ms ? zk->config.min_session_ms : wanted_ms;
-    return wanted_ms > zk->config.max_session_ms ? zk->config.max_session_ms : wanted_ms;
+    wanted_ms = MAX(wanted_ms, zk->config.min_session_ms);
+    return MIN(wanted_ms, zk->config.max_session_ms);
 }
 
 bool zk_is_modelled(const struct zk_run *zk)

@@ -1,5 +1,6 @@
 #include "base/codec/gzip.h"
 
+#include "base/minmax.h"
 #include "base/rand.h"
 
 #include <check.h>
@@ -36,7 +37,7 @@ static void pack(struct span text, size_t piece)
 
     ck_assert_ptr_nonnull(gzip);
     for (size_t at = 0; at < text.len; at += piece) {
-        size_t len = text.len - at < piece ? text.len - at : piece;
+        size_t len = MIN(text.len - at, piece);
 
         ck_assert_int_eq(gzip_put(gzip, span_make(text.at + at, len), false, &packed), ERR_OK);
     }
@@ -52,12 +53,11 @@ static size_t unpack(struct span input, size_t piece, size_t capacity, bool *who
 
     ck_assert_ptr_nonnull(gunzip);
     for (size_t at = 0; at < input.len; at += piece) {
-        struct span rest =
-            span_make(input.at + at, input.len - at < piece ? input.len - at : piece);
+        struct span rest = span_make(input.at + at, MIN(input.len - at, piece));
         size_t len;
 
         do {
-            size_t size = sizeof(back) - total < capacity ? sizeof(back) - total : capacity;
+            size_t size = MIN(sizeof(back) - total, capacity);
             ck_assert_int_eq(gunzip_next(gunzip, &rest, back + total, size, &len), ERR_OK);
             total += len;
         } while (len == capacity);
@@ -85,7 +85,7 @@ START_TEST(test_pieces_of_any_size_come_back)
     size_t piece = sizes[_i];
     bool whole;
 
-    pack(span_make(plain, PLAIN_BYTES), piece < 7 ? 7 : piece);
+    pack(span_make(plain, PLAIN_BYTES), MAX(piece, 7));
     ck_assert_uint_lt(packed.len, PLAIN_BYTES);
 
     ck_assert_uint_eq(unpack(bytes_span(&packed), piece, 8192, &whole), PLAIN_BYTES);

@@ -1,6 +1,7 @@
 #include "base/codec/snappy.h"
 
 #include "base/bytes.h"
+#include "base/minmax.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -42,8 +43,7 @@ static enum err unpack(size_t piece, size_t capacity, size_t *total, bool *whole
     ck_assert_ptr_nonnull(unsnappy);
     *total = 0;
     for (size_t at = 0; at < packed_len && err == ERR_OK; at += piece) {
-        struct span rest =
-            span_make(packed + at, packed_len - at < piece ? packed_len - at : piece);
+        struct span rest = span_make(packed + at, MIN(packed_len - at, piece));
 
         do {
             ck_assert_uint_le(*total + capacity, sizeof(back));

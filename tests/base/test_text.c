@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "base/text.h"
 
 #include <check.h>
@@ -46,7 +47,7 @@ START_TEST(test_what_does_not_fit_is_cut_and_ended)
         text_span(&text, span_text("4567"));
         text_char(&text, '8');
         text_char(&text, '9');
-        ck_assert(strlen(at) == (capacity - 1 < 10 ? capacity - 1 : 10));
+        ck_assert(strlen(at) == MIN(capacity - 1, 10));
         ck_assert(strncmp(at, "0123456789", strlen(at)) == 0);
         ck_assert(text.cut == (capacity < 11));
         ck_assert(at[capacity] == '!');

@@ -1,5 +1,6 @@
 /* model_disk.c - the files of a host. Appended bytes become durable with their fsync, and every
  * other change at once. A power loss takes all of the rest, and tears nothing. */
+#include "base/minmax.h"
 #include "tests/failover/model.h"
 
 #include <stdlib.h>
@@ -36,7 +37,7 @@ static struct span part_of(struct span bytes, uint64_t offset, uint64_t length)
     if (offset >= bytes.len) {
         return span_text("");
     }
-    return span_make(bytes.at + offset, length < bytes.len - offset ? length : bytes.len - offset);
+    return span_make(bytes.at + offset, MIN(length, bytes.len - offset));
 }
 
 void disk_on_effect(uint32_t host, const struct effect *effect)
@@ -123,7 +124,7 @@ uint32_t disk_list(uint32_t host, struct file_view views[FILES_MAX])
 
         if (file->name.len > 0) {
             /* A driver syncs the directories before it lists them. */
-            file->synced_bytes = file->synced_bytes < 0 ? 0 : file->synced_bytes;
+            file->synced_bytes = MAX(file->synced_bytes, 0);
             views[count++] = (struct file_view){.dir = file->dir,
                                                 .whole = true,
                                                 .name = file->name,

@@ -4,6 +4,7 @@
  *
  * Input: flags, number of ids, the ids (scheme, length, bytes), the list as in a request. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "tests/fuzz/fuzz.h"
 #include "tree/acl.h"
 
@@ -14,7 +15,7 @@ static struct span take_text(struct fuzz *fuzz)
     size_t len = fuzz_u8(fuzz);
     struct span span;
 
-    len = len < fuzz->left ? len : fuzz->left;
+    len = MIN(len, fuzz->left);
     span = span_make(fuzz->at, len);
     fuzz->at += len;
     fuzz->left -= len;

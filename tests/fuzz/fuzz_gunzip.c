@@ -2,6 +2,7 @@
  * error, and compressed data must round-trip. The first byte is the chunk size. */
 #include "base/codec/gzip.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>
@@ -18,7 +19,7 @@ static enum err unpack(struct span input, size_t piece, struct bytes *plain, boo
     enum err err = ERR_OK;
 
     for (size_t at = 0; err == ERR_OK && at < input.len && plain->len < PLAIN_MAX; at += piece) {
-        size_t len = input.len - at < piece ? input.len - at : piece;
+        size_t len = MIN(input.len - at, piece);
         uint8_t *copy = malloc(len); /* exact size: reads past the end are noticed */
         struct span rest = span_make(copy, len);
         size_t got = ROOM_BYTES;
@@ -67,7 +68,7 @@ static void check_back(struct span input, size_t piece)
     bytes_init(&packed, &heap.mem);
     bytes_init(&back, &heap.mem);
     for (size_t at = 0; at < input.len; at += piece) {
-        size_t len = input.len - at < piece ? input.len - at : piece;
+        size_t len = MIN(input.len - at, piece);
 
         ENSURE(gzip_put(gzip, span_make(input.at + at, len), false, &packed) == ERR_OK);
     }

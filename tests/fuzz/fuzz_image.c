@@ -2,6 +2,7 @@
  * first checksum is corrected, because random files would otherwise fail immediately. */
 #include "base/codec/sums.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "tests/fuzz/fuzz.h"
 #include "tree/digest.h"
 #include "tree/image.h"
@@ -45,7 +46,7 @@ static struct tree *load(struct span image, enum image_form form, size_t piece)
     size_t at = 0;
 
     while (err == ERR_OK && at < image.len && !done) {
-        size_t len = image.len - at < piece ? image.len - at : piece;
+        size_t len = MIN(image.len - at, piece);
         uint8_t *copy = malloc(len);
         size_t taken = 0;
 

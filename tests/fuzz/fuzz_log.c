@@ -3,6 +3,7 @@
  * the file itself, or instructions for building one from valid records (with matching
  * checksums), zeros and corruption. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/store/store_log.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -35,7 +36,7 @@ static struct outcome read_log(struct mem *mem, struct span file, size_t piece, 
         }
         ENSURE(fed <= file.len);
         ENSURE(log_reader_offset(&reader) == fed);
-        size_t len = file.len - fed < piece ? file.len - fed : piece;
+        size_t len = MIN(file.len - fed, piece);
 
         struct span part = len == 0 ? span_make(NULL, 0) : span_make(file.at + fed, len);
 

@@ -4,6 +4,7 @@
  * session is closed, every request must have exactly one response and all claims must have
  * ended. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/client/client_ask.h"
 #include "protocol/recipes/recipes.h"
 #include "tests/fuzz/fuzz.h"
@@ -44,7 +45,7 @@ struct bench {
 static void bench_create(struct bench *bench, const struct wire_request *request)
 {
     char *name = bench->names[bench->name_count % NAMES];
-    size_t len = request->path.len < 50 ? request->path.len : 50;
+    size_t len = MIN(request->path.len, 50);
     struct text text;
 
     memcpy(name, request->path.at, len);

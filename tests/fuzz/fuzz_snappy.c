@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/codec/snappy.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "tests/fuzz/fuzz.h"
 
 #include <stdlib.h>
@@ -19,7 +20,7 @@ static enum err unpack(struct span input, size_t piece, struct bytes *plain, boo
     enum err err = ERR_OK;
 
     for (size_t at = 0; err == ERR_OK && at < input.len && plain->len < PLAIN_MAX; at += piece) {
-        size_t len = input.len - at < piece ? input.len - at : piece;
+        size_t len = MIN(input.len - at, piece);
         uint8_t *copy = malloc(len); /* exact size: reads past the end are noticed */
         struct span rest = span_make(copy, len);
         size_t got = ROOM_BYTES;

@@ -6,6 +6,7 @@
  * Mutations come from a fixed seed, so that a run can be repeated. An input that crashes the
  * program stays in the file crash-input of the current directory. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -124,8 +125,7 @@ static uint64_t border(struct rand *rand)
 static size_t mutate_once(struct rand *rand, uint8_t *at, size_t size)
 {
     size_t where = size == 0 ? 0 : (size_t)rand_below(rand, size);
-    size_t run_len =
-        size == 0 ? 0 : 1 + (size_t)rand_below(rand, size - where < 64 ? size - where : 64);
+    size_t run_len = size == 0 ? 0 : 1 + (size_t)rand_below(rand, MIN(size - where, 64));
     uint64_t value;
 
     switch (rand_below(rand, 7)) {

@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include "base/minmax.h"
 #include "live/help_load.h"
 #include "live/help_probe.h"
 #include "protocol/wire/wire_jute.h"
@@ -132,7 +133,7 @@ START_TEST(test_frame_in_small_pieces)
     bytes_patch_u32(&probe.out, 0, (uint32_t)probe.out.len - 4);
 
     for (size_t at = 0; at < probe.out.len; at += 1000) {
-        size_t len = probe.out.len - at < 1000 ? probe.out.len - at : 1000;
+        size_t len = MIN(probe.out.len - at, 1000);
 
         ck_assert(probe_send(&probe, probe.out.at + at, len));
         if (at % 100000 == 0) {

@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include "base/minmax.h"
 #include "live/help_probe.h"
 #include "live/help_rig.h"
 #include "protocol/store/store_log.h"
@@ -517,7 +518,7 @@ static bool file_has(const char *path, const char *text)
     }
     got = read(fd, buffer, sizeof buffer - 1);
     close(fd);
-    buffer[got > 0 ? got : 0] = '\0';
+    buffer[MAX(got, 0)] = '\0';
     return strstr(buffer, text) != NULL;
 }
 

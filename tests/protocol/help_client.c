@@ -1,4 +1,5 @@
 #include "protocol/help_client.h"
+#include "base/minmax.h"
 
 #include <check.h>
 
@@ -75,7 +76,7 @@ uint32_t bench_dialed(const char *host)
 void bench_wake(void)
 {
     ck_assert_uint_ne(bench_fx.wake_us, WAKE_NEVER);
-    bench_now_us = bench_fx.wake_us > bench_now_us ? bench_fx.wake_us : bench_now_us;
+    bench_now_us = MAX(bench_fx.wake_us, bench_now_us);
     bench_step((struct input){.kind = IN_WAKE});
 }
 

@@ -1,5 +1,6 @@
 #include "help_store_case.h"
 
+#include "base/minmax.h"
 #include "protocol/store/store_mark.h"
 
 #include <stdio.h>
@@ -136,7 +137,7 @@ void case_resize(enum file_dir dir, const char *name, size_t len)
     struct span span = case_file(dir, name);
     uint8_t *copy = calloc(1, len + 1);
 
-    memcpy(copy, span.at, span.len < len ? span.len : len);
+    memcpy(copy, span.at, MIN(span.len, len));
     case_put(dir, name, span_make(copy, len));
     free(copy);
 }

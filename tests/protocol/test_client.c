@@ -1,4 +1,5 @@
 #include "base/digest.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "protocol/help_client.h"
 
@@ -67,7 +68,7 @@ START_TEST(test_back_off_is_bounded)
         wait = bench_fx.wake_us - bench_now_us;
         ck_assert_uint_gt(wait, 0);
         ck_assert_uint_le(wait, i < 1 ? 50 * MS : 1000 * MS);
-        longest = wait > longest ? wait : longest;
+        longest = MAX(wait, longest);
         bench_wake();
     }
     ck_assert_uint_gt(longest, 200 * MS);

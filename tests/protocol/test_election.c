@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "help_cluster.h"
 #include "protocol/trace.h"
 
@@ -516,7 +517,7 @@ START_TEST(test_waits_double_from_200_ms_to_60_s)
         at_us += wait_ms * MS;
         ck_assert(election_wake_us(&cluster.servers[1].election) == at_us);
         cluster_run(&cluster, at_us - cluster.now_us);
-        wait_ms = 2 * wait_ms > 60000 ? 60000 : 2 * wait_ms;
+        wait_ms = MIN(2 * wait_ms, 60000);
     }
     ck_assert(wait_ms == 60000);
     ck_assert(cluster.mail_sequence == 2 * 16); /* to two others */

@@ -1,6 +1,7 @@
 /* Complete election ports on a small simulated network, with fragmented, reset, half-open and
  * partitioned connections, and server crashes. When the faults end, all servers must soon agree
  * on a leader. */
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "protocol/election/election.h"
 #include "protocol/election/peers.h"
@@ -345,7 +346,7 @@ static uint64_t node_wake_us(const struct node *node)
     uint64_t a = peers_wake_us(&node->peers);
     uint64_t b = election_wake_us(&node->election);
 
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 static void wake_nodes(void)
@@ -366,7 +367,7 @@ static void crank(uint64_t until_us)
 {
     uint32_t first = (uint32_t)rand_below(&chance, 2 * LINKS_MAX);
     uint64_t late_us = end_late_dials();
-    uint64_t wake_us = late_us < until_us ? late_us : until_us;
+    uint64_t wake_us = MIN(late_us, until_us);
 
     for (uint32_t i = 0; i < 2 * LINKS_MAX; i++) {
         uint32_t at = (first + i) % (2 * LINKS_MAX);
@@ -384,7 +385,7 @@ static void crank(uint64_t until_us)
             wake_us = node_wake_us(&nodes[id]);
         }
     }
-    now_us = wake_us > now_us ? wake_us : now_us;
+    now_us = MAX(wake_us, now_us);
     wake_nodes();
 }
 
@@ -421,7 +422,7 @@ static void run(uint64_t duration_us)
     uint64_t look_us = now_us + 100 * MS;
 
     while (now_us < until_us) {
-        crank(look_us < until_us ? look_us : until_us);
+        crank(MIN(look_us, until_us));
         for (uint32_t id = 1; now_us >= look_us && id <= node_count; id++) {
             if (disagree(id)) {
                 node_look(id);

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "help_store.h"
 #include "protocol/store/store_log.h"
 
@@ -208,7 +209,7 @@ START_TEST(test_a_record_longer_than_a_piece_is_read)
             ck_assert_int_eq(record.zxid, records);
             break;
         case LOG_NEXT_MORE: {
-            size_t len = file.len - fed < 65536 ? file.len - fed : 65536;
+            size_t len = MIN(file.len - fed, 65536);
 
             ck_assert_int_eq(log_reader_feed(&reader, span_make(file.at + fed, len), len < 65536),
                              ERR_OK);

@@ -1,4 +1,5 @@
 /* The queue of a lagging learner, with a disk that answers at random times. */
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "protocol/help_disk.h"
 #include "protocol/help_store.h"
@@ -54,7 +55,7 @@ static void end_step(void)
     ck_assert(!rig.fx.failed);
     disk_run(rig.disk, &rig.fx);
     fx_clear(&rig.fx);
-    rig.files_most = rig.disk->seen.count > rig.files_most ? rig.disk->seen.count : rig.files_most;
+    rig.files_most = MAX(rig.disk->seen.count, rig.files_most);
 }
 
 static void push(void)

@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #define BEAT_US    50000u
 #define SILENCE_US 200000u
@@ -289,7 +290,7 @@ static enum err setup_history(struct guest_run *run, const struct guest_call *ca
     for (uint32_t p = guest_set_next(&call->values[0].set, 0); p != SIM_NONE;
          p = guest_set_next(&call->values[0].set, p + 1)) {
         enum err err = sim_file_put(run->sim, p, DIR_LOG, span_text("puts"),
-                                    span_make(zeros, 9 * (count > 16 ? 16 : count)));
+                                    span_make(zeros, 9 * MIN(count, 16)));
 
         if (err != ERR_OK) {
             return err;

@@ -1,6 +1,7 @@
 /* Tests the checks of Maelstrom's workloads against references that compare everything with
  * everything, and their cost. A simulated server replies, and sometimes replies wrongly. */
 #include "base/array.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "sim/service/custom.h"
 #include "sim/service/service_in.h"
@@ -251,7 +252,7 @@ static bool is_listed_past(const struct fact *fact)
     bool past = false;
 
     for (uint32_t n = 0; n < custom.op_count; n++) {
-        last_us = custom.ops[n]->ended_us > last_us ? custom.ops[n]->ended_us : last_us;
+        last_us = MAX(custom.ops[n]->ended_us, last_us);
     }
     for (uint32_t n = 0; n < custom.op_count; n++) {
         const struct custom_op *op = custom.ops[n];
@@ -513,7 +514,7 @@ START_TEST(test_sums_of_many_small_adds_are_decided)
 
         record_add(&even, 2 * (delta / 2), HISTORY_UNKNOWN);
         record_add(&any, delta, HISTORY_UNKNOWN);
-        most += delta > 0 ? delta : 0;
+        most += MAX(delta, 0);
     }
 
     ck_assert_int_eq(service_find_sum(&even, 1), HISTORY_VIOLATED);

@@ -1,5 +1,6 @@
 /* Tests the checker of transactions against a search through all executions, and its reader. */
 #include "base/array.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "sim/history/isolation.h"
 
@@ -231,7 +232,7 @@ static bool may_commit(uint32_t txn, const uint32_t *places, uint32_t depth,
             if (places[other] == 0) {
                 return false;
             }
-            state = places[other] > state ? places[other] : state;
+            state = MAX(places[other], state);
         }
     }
     if (level.degree <= ISOLATION_READ_COMMITTED) {

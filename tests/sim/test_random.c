@@ -1,5 +1,6 @@
 /* Generated worlds of any protocol must be valid, reproducible scenario files, with all choices
  * within their limits and none of the omitted faults. */
+#include "base/minmax.h"
 #include "sim/help_pulse.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/fault_kinds.h"
@@ -145,7 +146,7 @@ START_TEST(lasting_faults_end_with_the_others)
                 end_us = line->time_us + line->action->for_us;
                 lasting++;
             }
-            latest_us = end_us > latest_us ? end_us : latest_us;
+            latest_us = MAX(end_us, latest_us);
             if (verb != NULL && verb->fault == SCN_HEAL &&
                 line->time_us != 0) { /* not a trigger's */
                 ck_assert_uint_le(latest_us, line->time_us);
@@ -246,7 +247,7 @@ START_TEST(stragglers_meet_other_faults_and_arrive_before_the_end)
                 line->action->args[SCN_STRAGGLERS_BY].given) {
                 uint64_t most_us = (uint64_t)line->action->args[SCN_STRAGGLERS_BY].number_high;
 
-                ck_assert_uint_le((end_us < heal_us ? end_us : heal_us) + most_us, start_us);
+                ck_assert_uint_le(MIN(end_us, heal_us) + most_us, start_us);
                 waves += most_us >= 1000000 && line[1].time_us > line->time_us &&
                                  line[1].time_us <= end_us
                              ? 1
@@ -337,7 +338,7 @@ START_TEST(only_a_minority_loses_data)
             }
         }
         ck_assert_uint_lt(2 * guest_set_count(&victims), scenario->server_count);
-        most = most > guest_set_count(&victims) ? most : guest_set_count(&victims);
+        most = MAX(most, guest_set_count(&victims));
         scenario_drop(scenario);
     }
     ck_assert_uint_eq(most, 2);

@@ -1,5 +1,6 @@
 #include "tests/tree/help_tree.h"
 
+#include "base/minmax.h"
 #include "tree/digest.h"
 #include "tree/state.h"
 
@@ -93,7 +94,7 @@ static enum err help_feed(struct image_reader *reader, struct span image, size_t
     size_t at = 0;
 
     while (at < image.len && !done) {
-        size_t len = image.len - at < chunk ? image.len - at : chunk;
+        size_t len = MIN(image.len - at, chunk);
         /* A copy of the exact size, so that sanitizers notice reads past its end. */
         uint8_t *copy = malloc(len);
         size_t taken = 0;

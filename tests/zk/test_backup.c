@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "zk/help_admin.h"
 
+#include "base/minmax.h"
 #include "protocol/client/client.h"
 #include "protocol/client/client_ask.h"
 #include "tree/digest.h"
@@ -156,7 +157,7 @@ static bool send_image(uint32_t s, size_t len)
 
     ask(s, "restore\n" ANYBODY);
     for (size_t at = 0; at < len && strncmp(world.answer, "100\n", 4) == 0;) {
-        size_t part = len - at < ASK_MAX - head ? len - at : ASK_MAX - head;
+        size_t part = MIN(len - at, ASK_MAX - head);
 
         memcpy(piece + head, world.image + at, part);
         ask_span(s - 1, span_make(piece, head + part));

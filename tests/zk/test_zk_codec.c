@@ -1,5 +1,6 @@
 /* Decoding the records of the three ports for scenario event lines: names and fields must not
  * depend on how the stream is fragmented. */
+#include "base/minmax.h"
 #include "protocol/client/client_ask.h"
 #include "protocol/store/history.h"
 #include "protocol/wire/wire_quorum.h"
@@ -51,7 +52,7 @@ static void cut_by(const struct sim_codec *codec, bool from_dialer, size_t step)
     told[0] = 0;
     ck_assert_uint_le(codec->state_bytes, sizeof(states));
     while (arrived < stream.len) {
-        arrived = arrived + step < stream.len ? arrived + step : stream.len;
+        arrived = MIN(arrived + step, stream.len);
         for (;;) {
             struct sim_record record = {.name = "?"};
             size_t len =

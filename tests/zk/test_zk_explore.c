@@ -1,5 +1,6 @@
 /* `sim explore` may skip a point only if another one has the same result, and a copy of a run must
  * behave like the run. With TERRARIUM_LONG, whole runs are compared instead of windows. */
+#include "base/minmax.h"
 #include "sim/search/explore/explore_in.h"
 #include "sim/zk/zookeeper.h"
 
@@ -124,7 +125,7 @@ START_TEST(equivalent_points_lead_to_the_same_state)
     all = explore_make(scenario, &options);
 
     for (uint32_t i = 0; i < all->singles.count; i++) {
-        groups = all->singles.faults[i].group > groups ? all->singles.faults[i].group : groups;
+        groups = MAX(all->singles.faults[i].group, groups);
     }
     ck_assert_uint_eq(reduced->singles.count, groups);
     ck_assert_uint_eq(reduced->singles.count + reduced->singles.equivalent, all->singles.count);

@@ -1,6 +1,7 @@
 #include "cli/bench/load/bench_histogram.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 /* Values below 2 * STEPS have their own buckets; larger ones are placed by their top 8 bits. */
 static uint32_t histogram_index(uint64_t value)
@@ -37,7 +38,7 @@ void bench_histogram_add_many(struct bench_histogram *histogram, uint64_t value,
     ENSURE(index < BENCH_HISTOGRAM_BUCKETS);
     histogram->counts[index] += count;
     histogram->min = histogram->count == 0 || value < histogram->min ? value : histogram->min;
-    histogram->max = value > histogram->max ? value : histogram->max;
+    histogram->max = MAX(value, histogram->max);
     histogram->sum += (double)value * (double)count;
     histogram->count += count;
 }
@@ -51,7 +52,7 @@ void bench_histogram_join(struct bench_histogram *sum, const struct bench_histog
         sum->counts[i] += part->counts[i];
     }
     sum->min = sum->count == 0 || part->min < sum->min ? part->min : sum->min;
-    sum->max = part->max > sum->max ? part->max : sum->max;
+    sum->max = MAX(part->max, sum->max);
     sum->sum += part->sum;
     sum->count += part->count;
 }
@@ -66,7 +67,7 @@ uint64_t bench_histogram_at(const struct bench_histogram *histogram, uint32_t pp
         if (seen >= wanted && seen > 0) {
             uint64_t top = histogram_top(i);
 
-            return top < histogram->max ? top : histogram->max;
+            return MIN(top, histogram->max);
         }
     }
     return 0;

@@ -2,6 +2,7 @@
  * results of each second, and clean up. */
 #include "cli/bench/load/bench_load_in.h"
 
+#include "base/minmax.h"
 #include "base/text.h"
 
 #include <stdio.h>
@@ -210,7 +211,7 @@ static bool load_open(struct load *load, const struct hosts *hosts, char *why)
     bool fine = true;
 
     for (uint32_t first = 0, end = 1; first < count && fine; first = end, end += TOGETHER) {
-        end = end < count ? end : count;
+        end = MIN(end, count);
         for (uint32_t i = first; i < end && fine; i++) {
             fine = session_dial(&load->sessions[i], hosts, why);
         }
@@ -263,8 +264,7 @@ static struct bench_figures load_collect(struct load *load, struct bench_result 
             result->errors += counts->errors;
             result->interrupted += counts->interrupted;
             result->queued += counts->queued;
-            figures.gap_us =
-                counts->gap_ns / 1000 > figures.gap_us ? counts->gap_ns / 1000 : figures.gap_us;
+            figures.gap_us = MAX(counts->gap_ns / 1000, figures.gap_us);
             for (uint32_t kind = 0; kind < BENCH_KINDS; kind++) {
                 result->kinds[kind].operations +=
                     load->end_ns == UINT64_MAX ? counts->kinds[kind].operations : 0;
@@ -278,7 +278,7 @@ static struct bench_figures load_collect(struct load *load, struct bench_result 
     }
     if (result != NULL) {
         bench_histogram_join(&result->latency, &latency);
-        result->gap_us = figures.gap_us > result->gap_us ? figures.gap_us : result->gap_us;
+        result->gap_us = MAX(figures.gap_us, result->gap_us);
     }
     bench_latencies(&latency, figures.latency_us);
     return figures;
@@ -309,7 +309,7 @@ static bool wait_until(uint64_t time_ns)
 /* At the start of a second. Returns true if it has killed or frozen a leader. */
 static bool load_disturb(const struct bench_plan *plan, uint32_t second)
 {
-    uint32_t down_s = plan->kill_every / 2 < DOWN_S_MAX ? plan->kill_every / 2 : DOWN_S_MAX;
+    uint32_t down_s = MIN(plan->kill_every / 2, DOWN_S_MAX);
 
     if (plan->kill_every == 0 || second == 0) {
         return false;
@@ -390,8 +390,7 @@ static void load_finish(struct load *load, struct bench_result *result)
         result->reconnections += load->workers[i].reconnections;
         result->others_lost += load->workers[i].others_lost;
         result->expired += load->workers[i].expired;
-        result->busiest_percent =
-            percent > result->busiest_percent ? percent : result->busiest_percent;
+        result->busiest_percent = MAX(percent, result->busiest_percent);
     }
     load->end_ns = 0;
 }

@@ -2,6 +2,7 @@
 
 #include "cli/bench/load/bench_servers.h"
 
+#include "base/minmax.h"
 #include "cli/link/apache_java.h"
 #include "command/command.h"
 #include "command/files.h"
@@ -50,7 +51,7 @@ bool bench_is_interrupted(uint64_t wait_ns)
                                       (long)(left_us % 1000000 * 1000)};
         const int number = sigtimedwait(&signals, NULL, &wait);
 
-        interrupt = number > 0 ? number : 0;
+        interrupt = MAX(number, 0);
         if (interrupt == 0 && errno != EINTR) { /* EINTR: this process was suspended */
             break;
         }
@@ -167,7 +168,7 @@ static bool servers_run(struct bench_servers *servers, uint32_t index)
         }
         _exit(127);
     }
-    server->pid = server->pid < 0 ? 0 : server->pid;
+    server->pid = MAX(server->pid, 0);
     return server->pid > 0;
 }
 
@@ -201,7 +202,7 @@ static void servers_ask(const struct bench_server *server, char response[SRVR_BY
         got = recv(fd, response, SRVR_BYTES - 1, MSG_WAITALL);
     }
     close(fd);
-    response[got > 0 ? got : 0] = '\0';
+    response[MAX(got, 0)] = '\0';
 }
 
 static bool servers_reports(const struct bench_server *server, const char *text)
@@ -442,7 +443,7 @@ uint32_t bench_servers_epoch(const struct bench_servers *servers)
         servers_ask(&servers->servers[i], response);
         line = strstr(response, label);
         zxid = line == NULL ? 0 : strtoull(line + strlen(label), NULL, 16);
-        highest = zxid > highest ? zxid : highest;
+        highest = MAX(zxid, highest);
     }
     return (uint32_t)(highest >> 32);
 }

@@ -5,6 +5,7 @@
 #include "cli/bench/load/bench_load_in.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #include <netinet/in.h>
 #include <poll.h>
@@ -94,7 +95,7 @@ void worker_complete(struct session *session, enum bench_kind kind, uint64_t due
             load_gap_ns(worker->load, atomic_exchange(&worker->load->served_ns, worker->now_ns),
                         worker->now_ns);
 
-        counts->gap_ns = gap_ns > counts->gap_ns ? gap_ns : counts->gap_ns;
+        counts->gap_ns = MAX(gap_ns, counts->gap_ns);
     }
 }
 
@@ -137,8 +138,7 @@ uint64_t worker_give_up(struct session *session, uint64_t now_ns)
         add_latency(session->worker, BENCH_LOCK, now_ns - session->lock.due_ns);
     }
     for (uint64_t i = 0; i < unsent; i += stride) {
-        add_unsent(session, now_ns - next_due_ns(session, i),
-                   unsent - i < stride ? unsent - i : stride);
+        add_unsent(session, now_ns - next_due_ns(session, i), MIN(unsent - i, stride));
     }
     session->lock.waits = false;
     session->begun += unsent;
@@ -381,7 +381,7 @@ static uint64_t worker_arrive(struct worker *worker)
             return WAIT_MAX_NS;
         }
         if (due_ns > worker->now_ns) {
-            return due_ns - worker->now_ns < WAIT_MAX_NS ? due_ns - worker->now_ns : WAIT_MAX_NS;
+            return MIN(due_ns - worker->now_ns, WAIT_MAX_NS);
         }
         worker->arrivals++;
         if (session->conn != NULL && session->begun <= round) {

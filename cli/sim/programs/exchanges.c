@@ -1,6 +1,7 @@
 #include "cli/sim/programs/exchanges.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/world/program.h"
 #include "sim/zk/zk_guest.h"
 
@@ -223,7 +224,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
 {
     struct exchanges *all = context;
     bool client = guest_is_client(all->run, event->process);
-    size_t header = event->bytes.len < 4 ? event->bytes.len : 4;
+    size_t header = MIN(event->bytes.len, 4);
     struct span frame = header == 0
                             ? span_text("")
                             : span_make(event->bytes.at + header, event->bytes.len - header);

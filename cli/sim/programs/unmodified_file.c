@@ -8,6 +8,7 @@
 #include "cli/sim/programs/unmodified.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "command/command.h"
 #include "command/files.h"
 
@@ -85,7 +86,7 @@ static void put_text(FILE *out, struct reading *reading)
             fputc('\n', out);
         }
         indent = indent == 0 ? own : indent;
-        fprintf(out, "%s\n", line + (own < indent ? own : indent));
+        fprintf(out, "%s\n", line + MIN(own, indent));
     }
 }
 

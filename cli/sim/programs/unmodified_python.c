@@ -2,6 +2,7 @@
  *
  * With pyenv and similar tools, `python3` is a script that starts a dozen processes before the
  * interpreter. A search would repeat those at every start of a program. */
+#include "base/minmax.h"
 #include "cli/sim/programs/unmodified.h"
 
 #include <limits.h>
@@ -44,7 +45,7 @@ char *unmodified_python(void)
 
         close(ends[1]);
         len = read(ends[0], path, sizeof(path) - 1);
-        path[len > 0 ? len : 0] = 0;
+        path[MAX(len, 0)] = 0;
         close(ends[0]);
         if (pid != 0) {
             (void)waitpid(pid, NULL, 0);

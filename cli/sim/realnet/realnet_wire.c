@@ -4,6 +4,7 @@
 #include "cli/sim/realnet/realnet_in.h"
 
 #include "base/heap.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 
 #include <errno.h>
@@ -71,7 +72,7 @@ static void wire_send(struct carrier *carrier, struct packet *packet)
         free(packet);
         return;
     }
-    most_us = most_us < least_us ? least_us : most_us; /* the stage may be changing both just now */
+    most_us = MAX(most_us, least_us); /* the stage may be changing both just now */
     due_us = wire_now_us() + least_us + rand_below(&carrier->rand, most_us - least_us + 1u);
     if (due_us < carrier->last_us[packet->direction]) {
         due_us = carrier->last_us[packet->direction];

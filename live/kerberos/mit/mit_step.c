@@ -2,6 +2,7 @@
  *
  * The state between two steps is one byte for the phase, followed by the exported context. It
  * comes back from the process, never from the peer. */
+#include "base/minmax.h"
 #include "live/kerberos/mit/mit.h"
 
 #include <stdio.h>
@@ -215,7 +216,7 @@ static void mit_take_choice(struct mit_call *call, gss_ctx_id_t context, struct 
         job_fail(result, KERBEROS_REFUSED,
                  "%.200s wants to act as %.*s: its authorization id must be empty, or its "
                  "principal with the realm",
-                 name, (int)(wish.len < 200 ? wish.len : 200), (const char *)wish.at);
+                 name, (int)MIN(wish.len, 200), (const char *)wish.at);
     } else {
         mit_succeed(call);
     }

@@ -1,4 +1,5 @@
 /* mit_why.c - turns the library's errors into a cause and a remedy. */
+#include "base/minmax.h"
 #include "live/kerberos/mit/mit.h"
 
 #include <stdio.h>
@@ -29,8 +30,7 @@ void mit_fail_gss(struct mit_call *call, enum kerberos_outcome outcome, const ch
     (void)call->mit->gss_display_status(&minor, specific ? status.minor : status.major,
                                         specific ? GSS_C_MECH_CODE : GSS_C_GSS_CODE, GSS_C_NO_OID,
                                         &position, &text);
-    job_fail(call->result, outcome, "%s (%.*s)", advice,
-             (int)(text.length < MIT_TEXT_MAX ? text.length : MIT_TEXT_MAX),
+    job_fail(call->result, outcome, "%s (%.*s)", advice, (int)MIN(text.length, MIT_TEXT_MAX),
              text.length == 0 ? "" : (const char *)text.value);
     (void)call->mit->gss_release_buffer(&minor, &text);
 }

@@ -5,6 +5,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/volume.h"
 
+#include "base/minmax.h"
 #include "sim/programs/layer/layer.h"
 
 #include <fcntl.h>
@@ -153,7 +154,7 @@ HANDLER(io_cancel)
 /* Linux can execute only one call for the thread, so the simulator does this in its place. */
 static int64_t transfer_through(struct thread *thread, int copy, const struct transfer *transfer)
 {
-    const size_t len = transfer->len < BYTES_MAX ? transfer->len : BYTES_MAX;
+    const size_t len = MIN(transfer->len, BYTES_MAX);
     uint8_t *bytes = kernel_scratch(thread->kernel, len + BLOCK_BYTES);
     ssize_t moved;
 
@@ -352,7 +353,7 @@ HANDLER(io_setup)
     context = kernel_get(thread->kernel, sizeof(*context));
     context->process = thread->process;
     context->id = (uint64_t)id;
-    context->room = 2 * count > EVENTS_LEAST ? 2 * count : EVENTS_LEAST;
+    context->room = MAX(2 * count, EVENTS_LEAST);
     list_init(&context->running);
     list_init(&context->done);
     list_push(&thread->kernel->aio_contexts, &context->link);

@@ -12,6 +12,7 @@
 
 #include "base/array.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 
 #include <sys/syscall.h>
 
@@ -43,7 +44,7 @@ static void plan_preemption(struct thread *thread)
 {
     struct kernel *kernel = thread->kernel;
     struct stretch *now = &thread->blocks.now;
-    const uint64_t usual = thread->blocks.usual > FEW_BLOCKS ? thread->blocks.usual : FEW_BLOCKS;
+    const uint64_t usual = MAX(thread->blocks.usual, FEW_BLOCKS);
 
     now->preempt_at = NEVER;
     if (now->preemptions == PREEMPTIONS_MAX || !stalls_draw_switch(thread, &now->stalls)) {
@@ -54,8 +55,8 @@ static void plan_preemption(struct thread *thread)
         now->preempt_at = now->count + 1 + rand_below(&kernel->stalling, usual);
     } else {
         now->sites.salt = rand_next(&kernel->stalling) | 1;
-        now->sites.limit = UINT64_MAX / stalls_draw_spread(kernel, SITES_LEAST,
-                                                           usual < SITES_MOST ? usual : SITES_MOST);
+        now->sites.limit =
+            UINT64_MAX / stalls_draw_spread(kernel, SITES_LEAST, MIN(usual, SITES_MOST));
     }
 }
 
@@ -145,7 +146,7 @@ static void end_stretch(struct thread *thread)
     const uint64_t count = thread->blocks.now.spins ? 0 : thread->blocks.now.count;
     const uint64_t faded = thread->blocks.usual - thread->blocks.usual / 8;
 
-    thread->blocks.usual = count > faded ? count : faded;
+    thread->blocks.usual = MAX(count, faded);
     thread->blocks.now = (struct stretch){0};
 }
 

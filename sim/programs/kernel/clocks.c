@@ -5,6 +5,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/world/cached.h"
 
 #include <sys/time.h>
@@ -80,7 +81,7 @@ void clocks_set(struct kernel *kernel, const struct input *in)
     if (jump_ns > WALL_STEP_NS || jump_ns < -(int64_t)WALL_STEP_NS) {
         clocks_jump(kernel, jump_ns);
     }
-    kernel->now_ns = kernel->now_ns > mono_ns ? kernel->now_ns : mono_ns;
+    kernel->now_ns = MAX(kernel->now_ns, mono_ns);
     kernel->step_us = in->mono_us;
     kernel->frozen = timing.clock.frozen;
     kernel->limit_ns = kernel->frozen ? 0 : mono_ns + AHEAD_NS;

@@ -7,6 +7,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #include <poll.h>
 
@@ -231,7 +232,7 @@ static void connection_send_syn(struct kernel *kernel, struct object *object)
     } else if (listener == NULL) {
         connection_got_reset(kernel, object);
     } else if (port_backlog_room(listener) <= 0) {
-        socket->retry_ns = socket->dial_ns + (next_us < limit_us ? next_us : limit_us) * 1000;
+        socket->retry_ns = socket->dial_ns + MIN(next_us, limit_us) * 1000;
         kernel->dials_again = true;
     } else {
         socket->peer = connection_accept(kernel, listener, socket->remote, socket->local);
@@ -280,7 +281,7 @@ uint64_t connection_retry(struct kernel *kernel, uint64_t next_ns)
         }
         if (connection_dials_locally(socket)) {
             kernel->dials_again = true;
-            next_ns = socket->retry_ns < next_ns ? socket->retry_ns : next_ns;
+            next_ns = MIN(socket->retry_ns, next_ns);
         }
     }
     return next_ns;
@@ -301,7 +302,7 @@ uint32_t connection_receive_bytes(const struct socket *socket)
                                ? (uint32_t)socket->options.receive_bytes
                                : SIM_TCP_WINDOW_BYTES;
 
-    return bytes > low_bytes ? bytes : low_bytes;
+    return MAX(bytes, low_bytes);
 }
 
 /* Source: Linux include/net/sock.h, sk_stream_min_wspace: a third of the buffer must be free. */
@@ -406,7 +407,7 @@ int64_t connection_send(struct thread *thread, struct object *object,
     if (queued >= capacity) {
         return -EAGAIN;
     }
-    bytes.len = bytes.len < capacity - queued ? bytes.len : capacity - queued;
+    bytes.len = MIN(bytes.len, capacity - queued);
     bytes.at = transfer_gather(thread, transfer, bytes.len);
     if (bytes.at == NULL) {
         return -EFAULT;

@@ -1,5 +1,6 @@
 /* control.c - the control messages of sendmsg and recvmsg; see cmsg(3). */
 #define _GNU_SOURCE
+#include "base/minmax.h"
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <sys/time.h>
@@ -42,14 +43,13 @@ static void control_put(const struct thread *thread, struct transfer *transfer, 
     const struct msghdr *message = &transfer->message;
     const uint64_t at = (uintptr_t)message->msg_control + transfer->control_len;
     const size_t capacity = at == 0 ? 0 : message->msg_controllen - transfer->control_len;
-    const struct cmsghdr header = {CMSG_LEN(len) < capacity ? CMSG_LEN(len) : capacity, level,
-                                   type};
+    const struct cmsghdr header = {MIN(CMSG_LEN(len), capacity), level, type};
 
     transfer->found_flags |= capacity < CMSG_LEN(len) ? MSG_CTRUNC : 0;
     if (capacity >= sizeof(header)) {
         (void)thread_put(thread, at, &header, sizeof(header));
         (void)thread_put(thread, at + sizeof(header), value, header.cmsg_len - sizeof(header));
-        transfer->control_len += CMSG_SPACE(len) < capacity ? CMSG_SPACE(len) : capacity;
+        transfer->control_len += MIN(CMSG_SPACE(len), capacity);
     }
 }
 

@@ -4,6 +4,7 @@
  * what each process writes to its standard error, wherever that leads. */
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "base/minmax.h"
 #include "sim/programs/layer/layer.h"
 
 #include <signal.h>
@@ -66,7 +67,7 @@ void crashes_read(struct thread *thread, struct span bytes)
         const uint8_t *end = memchr(bytes.at, '\n', bytes.len);
         const size_t len = end == NULL ? bytes.len : (size_t)(end - bytes.at);
         const size_t capacity = sizeof(errors->line) - errors->len;
-        const size_t kept = len < capacity ? len : capacity;
+        const size_t kept = MIN(len, capacity);
 
         memcpy(errors->line + errors->len, bytes.at, kept);
         errors->len += kept;

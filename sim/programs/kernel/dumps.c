@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/dumps.h"
 
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "sim/programs/tracer/inspect.h"
 
@@ -61,7 +62,7 @@ struct dump {
 
 static int64_t answer_write(struct dump *dump, struct thread *thread)
 {
-    const size_t len = arg(thread, 2) < PIPE_BYTES ? arg(thread, 2) : PIPE_BYTES;
+    const size_t len = MIN(arg(thread, 2), PIPE_BYTES);
     uint8_t *bytes = kernel_scratch(thread->kernel, len);
 
     if ((arg_int(thread, 0) != STDOUT_FILENO && arg_int(thread, 0) != STDERR_FILENO) ||

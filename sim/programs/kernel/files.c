@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/volume.h"
 
+#include "base/minmax.h"
 #include "sim/programs/kernel/root.h"
 #include "sim/world/cached.h"
 
@@ -73,7 +74,7 @@ static size_t file_same_bytes(struct object *file, uint64_t offset, struct span 
         text_format(&text, "/proc/self/fd/%d", file->copy);
         file->reader = open(path, O_RDONLY | O_CLOEXEC);
     }
-    len = pread(file->reader, old, most < sizeof(old) ? most : sizeof(old), (off_t)offset);
+    len = pread(file->reader, old, MIN(most, sizeof(old)), (off_t)offset);
     while ((ssize_t)same < len && same < bytes.len && old[same] == bytes.at[same]) {
         same++;
     }
@@ -110,7 +111,7 @@ static int64_t file_write_at(struct thread *thread, struct object *file,
         return -errno;
     }
     len = (size_t)written;
-    volume_write(thread->kernel, node, offset, span_make(bytes, len), same < len ? same : len);
+    volume_write(thread->kernel, node, offset, span_make(bytes, len), MIN(same, len));
     if ((flags & O_DSYNC) != 0) { /* O_SYNC has that bit too */
         volume_sync(thread, node, (flags & O_SYNC) != O_SYNC);
     }
@@ -122,7 +123,7 @@ static int64_t file_write(struct thread *thread, struct object *file,
 {
     const struct kernel *kernel = thread->kernel;
     const struct node *node = file->node;
-    size_t len = transfer->len < WRITE_BYTES_MAX ? transfer->len : WRITE_BYTES_MAX;
+    size_t len = MIN(transfer->len, WRITE_BYTES_MAX);
     int64_t result = file_borrow(thread, file, transfer->descriptor);
     uint64_t offset;
 
@@ -423,7 +424,7 @@ static int64_t file_zero(struct thread *thread, struct object *file, uint64_t of
 {
     int64_t result = file_borrow(thread, file, arg_int(thread, 0));
 
-    end = end < file->node->stored ? end : file->node->stored;
+    end = MIN(end, file->node->stored);
     if (result != 0 || offset >= end) {
         return result;
     }
@@ -432,7 +433,7 @@ static int64_t file_zero(struct thread *thread, struct object *file, uint64_t of
         return -errno;
     }
     while (offset < end) {
-        size_t len = end - offset < ZEROS_BYTES ? end - offset : ZEROS_BYTES;
+        size_t len = MIN(end - offset, ZEROS_BYTES);
         uint8_t *zeros = memset(kernel_scratch(thread->kernel, len), 0, len);
 
         volume_write(thread->kernel, file->node, offset, span_make(zeros, len), 0);

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "base/minmax.h"
 #include "sim/world/twin.h"
 
 #include <asm/prctl.h>
@@ -40,7 +41,7 @@ static int64_t machine_put(const struct thread *thread, uint64_t at, const void 
 HANDLER(getrandom)
 {
     const uint64_t bytes_at = arg(thread, 0);
-    const size_t len = arg(thread, 1) < RANDOM_BYTES_MAX ? arg(thread, 1) : RANDOM_BYTES_MAX;
+    const size_t len = MIN(arg(thread, 1), RANDOM_BYTES_MAX);
     const int flags = arg_int(thread, 2) & ~GRND_NONBLOCK;
 
     if (flags != 0 && flags != GRND_RANDOM && flags != GRND_INSECURE) {
@@ -180,14 +181,14 @@ HANDLER(getpriority)
 
 HANDLER(setpriority)
 {
-    const int nice = arg_int(thread, 2) < NICE_LEAST ? NICE_LEAST : arg_int(thread, 2);
+    const int nice = MAX(arg_int(thread, 2), NICE_LEAST);
     struct process *process;
     const int64_t result = priority_find(thread, &process);
 
     if (result != 0) {
         return result;
     }
-    process->nice = nice < NICE_MOST ? nice : NICE_MOST;
+    process->nice = MIN(nice, NICE_MOST);
     return 0;
 }
 

@@ -7,6 +7,7 @@
 #include "sim/programs/kernel/volume.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/cached.h"
 
@@ -45,7 +46,7 @@ static bool sector_has_changed(const struct node *node, uint64_t offset, struct 
     static const uint8_t zeros[SECTOR_BYTES];
     size_t len = node->known.len > offset ? node->known.len - offset : 0;
 
-    len = len < bytes.len ? len : bytes.len;
+    len = MIN(len, bytes.len);
     return (len > 0 && (node->rewrites || memcmp(bytes.at, node->known.at + offset, len) != 0)) ||
            memcmp(bytes.at + len, zeros, bytes.len - len) != 0;
 }
@@ -55,8 +56,7 @@ static void piece_collect(struct kernel *kernel, struct node *node, uint64_t off
 {
     for (size_t at = 0; at < piece.len && offset <= node->stored + HOLE_BYTES_MAX;
          at += SECTOR_BYTES) {
-        const struct span sector =
-            span_make(piece.at + at, piece.len - at < SECTOR_BYTES ? piece.len - at : SECTOR_BYTES);
+        const struct span sector = span_make(piece.at + at, MIN(piece.len - at, SECTOR_BYTES));
 
         if (sector_has_changed(node, offset + at, sector)) {
             mapping_note(node, offset + at, sector);
@@ -80,7 +80,7 @@ void mapping_collect(struct kernel *kernel, struct node *node, uint64_t from, ui
 
         at = (uint64_t)data;
         if (data >= 0 && at < end) {
-            len = pread(node->reader, piece, end - at < PIECE_BYTES ? end - at : PIECE_BYTES, data);
+            len = pread(node->reader, piece, MIN(end - at, PIECE_BYTES), data);
         }
         if (len <= 0) {
             break;

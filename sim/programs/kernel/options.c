@@ -6,6 +6,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 
 #include <limits.h>
 #include <netinet/tcp.h>
@@ -219,7 +220,7 @@ static int option_buffer_bytes(int wanted, int least)
     const int bytes =
         2 * (wanted < 0 || wanted > SOCKET_BUFFER_BYTES ? SOCKET_BUFFER_BYTES : wanted);
 
-    return bytes > least ? bytes : least;
+    return MAX(bytes, least);
 }
 
 static int64_t option_set_timeout(const struct request *request, uint64_t *timeout_ns)
@@ -327,8 +328,7 @@ HANDLER(setsockopt)
         return -EINVAL;
     }
     memset(&request.value, 0, sizeof(request.value));
-    request.len =
-        request.len < sizeof(request.value.time) ? request.len : sizeof(request.value.time);
+    request.len = MIN(request.len, sizeof(request.value.time));
     if (!tracee_read(thread->tracee, value_at, &request.value, request.len)) {
         return -EFAULT;
     }
@@ -492,7 +492,7 @@ HANDLER(getsockopt)
     if (result != 0) {
         return result;
     }
-    request.len = request.len < (uint32_t)capacity ? request.len : (uint32_t)capacity;
+    request.len = MIN(request.len, (uint32_t)capacity);
     if (!tracee_write(thread->tracee, value_at, &request.value, request.len)) {
         return -EFAULT;
     }

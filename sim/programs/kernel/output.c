@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "base/minmax.h"
 #include "sim/programs/tracer/inspect.h"
 #include "sim/runner/builtin.h"
 
@@ -75,7 +76,7 @@ void output_split(struct thread *thread, struct object *object, struct span byte
         size_t len = end == NULL ? bytes.len : (size_t)(end - bytes.at);
         size_t capacity = LINE_BYTES - object->in.len;
 
-        bytes_raw(&object->in, bytes.at, len < capacity ? len : capacity);
+        bytes_raw(&object->in, bytes.at, MIN(len, capacity));
         if (end == NULL) {
             return;
         }
@@ -104,7 +105,7 @@ void output_write(struct thread *thread, struct object *object, struct span byte
 void output_overhear(struct thread *thread, struct object *object, const struct transfer *transfer)
 {
     const bool asserts = object != NULL && object->has_assertions;
-    const size_t len = transfer->len < LINE_BYTES ? transfer->len : LINE_BYTES;
+    const size_t len = MIN(transfer->len, LINE_BYTES);
     const uint8_t *bytes;
 
     if (!transfer->writes || thread->now.again || len == 0 ||

@@ -1,5 +1,6 @@
 /* packets.c - the input of Unix, UDP and netlink sockets, and the descriptors that it carries. */
 #define _GNU_SOURCE
+#include "base/minmax.h"
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <fcntl.h>
@@ -220,7 +221,7 @@ static struct packet *packets_gather(struct socket *socket, uint8_t *bytes, size
         struct packet *packet = LIST_ITEM(at, struct packet, link);
         size_t part = packet->len - packet->taken;
 
-        part = part < capacity - *len ? part : capacity - *len;
+        part = MIN(part, capacity - *len);
         memcpy(bytes + *len, packet->bytes + packet->taken, part);
         *len += part;
         if (socket->type != SOCK_STREAM || packet->rights != NULL || *len == capacity ||
@@ -251,8 +252,7 @@ int64_t packets_receive(struct thread *thread, struct object *object, struct tra
     struct socket *socket = object->socket;
     const bool stream = socket->type == SOCK_STREAM;
     const bool blocks = (object->flags & O_NONBLOCK) == 0 && (transfer->flags & MSG_DONTWAIT) == 0;
-    const size_t capacity =
-        transfer->len < socket->packet_bytes ? transfer->len : socket->packet_bytes;
+    const size_t capacity = MIN(transfer->len, socket->packet_bytes);
     uint8_t *bytes = kernel_scratch(thread->kernel, capacity);
     const struct packet *last;
     int64_t result = -object->error;

@@ -1,5 +1,6 @@
 /* pipes.c - pipes and eventfd. */
 #define _GNU_SOURCE
+#include "base/minmax.h"
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <fcntl.h>
@@ -28,7 +29,7 @@ uint32_t pipe_ready(const struct object *object)
 
 int64_t pipe_send(struct thread *thread, struct object *object, const struct transfer *transfer)
 {
-    size_t len = transfer->len < pipe_room(object) ? transfer->len : pipe_room(object);
+    size_t len = MIN(transfer->len, pipe_room(object));
     const uint8_t *bytes;
 
     if (object->out_ended || object->peer->in_ended) {

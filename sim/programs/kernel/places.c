@@ -5,6 +5,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/proc.h"
 
+#include "base/minmax.h"
 #include "sim/programs/kernel/root.h"
 
 #include <fcntl.h>
@@ -66,7 +67,7 @@ static bool read_link(struct thread *thread, const char *path, char target[PATH_
         return proc_follow(thread, path, target);
     }
     len = readlinkat(thread->kernel->volume->root, path + 1, target, PATH_BYTES - 1);
-    target[len < 0 ? 0 : len] = 0;
+    target[MAX(len, 0)] = 0;
     return len > 0;
 }
 

@@ -1,4 +1,5 @@
 /* polling.c - poll and select. */
+#include "base/minmax.h"
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <poll.h>
@@ -187,7 +188,7 @@ HANDLER(select)
     /* Source: Linux fs/select.c, POLLIN_SET, POLLOUT_SET and POLLEX_SET. */
     static const uint32_t wanted[3] = {POLLIN | POLLHUP | POLLERR, POLLOUT | POLLERR, POLLPRI};
     const bool precise = thread->call.number == SYS_pselect6;
-    const int count = arg_int(thread, 0) < DESCRIPTORS_MAX ? arg_int(thread, 0) : DESCRIPTORS_MAX;
+    const int count = MIN(arg_int(thread, 0), DESCRIPTORS_MAX);
     const uint64_t sets_at[3] = {arg(thread, 1), arg(thread, 2), arg(thread, 3)};
     const uint64_t timeout_at = arg(thread, 4);
     const uint64_t mask_pointer_at = precise ? arg(thread, 5) : 0;

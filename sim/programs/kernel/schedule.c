@@ -6,6 +6,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 
 #include <poll.h>
 #include <sys/syscall.h>
@@ -275,7 +276,7 @@ static void thread_count_poll(struct thread *thread, bool polled)
         return;
     }
     doublings = (thread->fruitless - POLLS_FREE) / POLLS_PER_DOUBLING;
-    doublings = doublings < POLL_DOUBLINGS_MAX ? doublings : POLL_DOUBLINGS_MAX;
+    doublings = MIN(doublings, POLL_DOUBLINGS_MAX);
     delay_ns = (uint64_t)POLL_DELAY_NS << doublings;
     thread->state = THREAD_SLEEPS;
     thread->deadline_ns = thread->kernel->now_ns + delay_ns;

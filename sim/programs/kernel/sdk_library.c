@@ -7,6 +7,7 @@
 #include "sim/programs/kernel/proc.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/programs/voidstar_library.h"
 
 #include <elf.h>
@@ -113,7 +114,7 @@ bool sdk_library_sends(const struct thread *thread)
 int64_t sdk_library_receive(struct thread *thread)
 {
     struct kernel *kernel = thread->kernel;
-    const size_t len = arg(thread, 2) < MESSAGE_BYTES ? arg(thread, 2) : MESSAGE_BYTES;
+    const size_t len = MIN(arg(thread, 2), MESSAGE_BYTES);
     uint8_t *text = kernel_scratch(kernel, len);
     struct object file = {.has_assertions = true};
 

@@ -1,4 +1,5 @@
 /* sockets.c - the calls that create and connect sockets. */
+#include "base/minmax.h"
 #include "sim/programs/kernel/kernel_in.h"
 
 #include <fcntl.h>
@@ -55,7 +56,7 @@ int64_t socket_get_address(const struct thread *thread, uint64_t at, uint32_t le
     if (len > sizeof(struct sockaddr_storage)) {
         return -EINVAL;
     }
-    len = len < sizeof(address->local) ? len : sizeof(address->local);
+    len = MIN(len, sizeof(address->local));
     return tracee_read(thread->tracee, at, &address->local, len) ? 0 : -EFAULT;
 }
 
@@ -119,8 +120,7 @@ int64_t socket_put_address(const struct thread *thread, uint64_t at, uint64_t le
     if (capacity < 0) {
         return -EINVAL;
     }
-    if (!tracee_write(thread->tracee, at, &address->local,
-                      (size_t)(capacity < len ? capacity : len))) {
+    if (!tracee_write(thread->tracee, at, &address->local, (size_t)MIN(capacity, len))) {
         return -EFAULT;
     }
     return thread_put(thread, len_at, &len, sizeof(len));
@@ -291,7 +291,7 @@ HANDLER(listen)
     if (socket->phase != PHASE_UNCONNECTED) {
         return -EINVAL;
     }
-    socket->backlog_max = backlog < BACKLOG_MAX ? backlog : BACKLOG_MAX;
+    socket->backlog_max = MIN(backlog, BACKLOG_MAX);
     if (socket->domain == AF_UNIX) {
         return local_listen(thread, object);
     }

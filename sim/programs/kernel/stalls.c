@@ -5,6 +5,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/runner/builtin.h"
 
@@ -46,12 +47,12 @@ uint64_t stalls_draw_spread(struct kernel *kernel, uint64_t least, uint64_t most
     uint64_t octaves = 1;
 
     least = least == 0 ? 1 : least;
-    most = most < least ? least : most;
+    most = MAX(most, least);
     while (least << octaves < most) {
         octaves++;
     }
     least <<= rand_below(&kernel->stalling, octaves);
-    return least + rand_below(&kernel->stalling, (most < 2 * least ? most : 2 * least) - least + 1);
+    return least + rand_below(&kernel->stalling, MIN(most, 2 * least) - least + 1);
 }
 
 static bool is_at_lock(const struct thread *thread)

@@ -5,6 +5,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/proc.h"
 
+#include "base/minmax.h"
 #include "sim/programs/kernel/root.h"
 
 #include <fcntl.h>
@@ -238,8 +239,8 @@ static void time_set(int64_t *time_ns, struct timespec time, int64_t now_ns)
     if (time.tv_nsec == UTIME_OMIT) {
         return;
     }
-    seconds = seconds > TIME_SECONDS_MAX ? TIME_SECONDS_MAX : seconds;
-    seconds = seconds < -TIME_SECONDS_MAX ? -TIME_SECONDS_MAX : seconds;
+    seconds = MIN(seconds, TIME_SECONDS_MAX);
+    seconds = MAX(seconds, -TIME_SECONDS_MAX);
     *time_ns = time.tv_nsec == UTIME_NOW ? now_ns : seconds * NS_PER_SECOND + time.tv_nsec;
 }
 

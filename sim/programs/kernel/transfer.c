@@ -1,4 +1,5 @@
 /* transfer.c - the calls that read and write, for every kind of object. */
+#include "base/minmax.h"
 #include "sim/programs/kernel/proc.h"
 
 #include <fcntl.h>
@@ -100,11 +101,10 @@ void transfer_skip(struct transfer *transfer, size_t skipped)
     transfer->len = 0;
     for (size_t i = 0; i < transfer->count; i++) {
         struct iovec *part = &transfer->parts[i];
-        size_t cut = part->iov_len < skipped ? part->iov_len : skipped;
+        size_t cut = MIN(part->iov_len, skipped);
 
         *part = (struct iovec){(void *)((uintptr_t)part->iov_base + cut), part->iov_len - cut};
-        part->iov_len =
-            part->iov_len < INT32_MAX - transfer->len ? part->iov_len : INT32_MAX - transfer->len;
+        part->iov_len = MIN(part->iov_len, INT32_MAX - transfer->len);
         skipped -= cut;
         transfer->len += part->iov_len;
     }
@@ -137,7 +137,7 @@ static int64_t stream_receive(struct thread *thread, struct object *object,
 {
     const bool tcp = object->kind == OBJECT_SOCKET;
     const size_t unread = object_unread(object);
-    const size_t len = unread < transfer->len ? unread : transfer->len;
+    const size_t len = MIN(unread, transfer->len);
     int64_t result = (int64_t)len;
 
     if (unread == 0 && tcp) {
@@ -212,7 +212,7 @@ static int64_t packets_transfer(struct thread *thread, struct object *object,
 
 static int64_t transfer_try(struct thread *thread, struct object *object, struct transfer *transfer)
 {
-    size_t piece = transfer->len < PIECE_BYTES ? transfer->len : PIECE_BYTES;
+    size_t piece = MIN(transfer->len, PIECE_BYTES);
     const uint8_t *bytes;
 
     switch (object->kind) {
@@ -397,7 +397,7 @@ HANDLER(transfer)
 /* Read the part of the file that the call may send, and write it like a buffer of the program. */
 static int64_t sendfile_from(struct thread *thread, struct object *out, int in, int64_t offset)
 {
-    const size_t count = arg(thread, 3) < SENDFILE_BYTES ? arg(thread, 3) : SENDFILE_BYTES;
+    const size_t count = MIN(arg(thread, 3), SENDFILE_BYTES);
     uint8_t *bytes = kernel_scratch(thread->kernel, count);
     const ssize_t len = pread(in, bytes, count, offset);
     struct transfer transfer = {.parts = {{bytes, (size_t)len}},

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "sim/programs/kernel/kernel_in.h"
 
+#include "base/minmax.h"
 #include "sim/world/content.h"
 #include "sim/world/twin.h"
 
@@ -121,7 +122,7 @@ static int64_t udp_take_control(struct thread *thread, const struct cmsghdr *con
         header->from = route.ipi_spec_dst;
         return 0;
     }
-    memcpy(&number, value.at, value.len < sizeof(number) ? value.len : sizeof(number));
+    memcpy(&number, value.at, MIN(value.len, sizeof(number)));
     if (number > UINT8_MAX) {
         return -EINVAL;
     }

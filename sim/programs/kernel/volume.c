@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/world/cached.h"
 
@@ -242,7 +243,7 @@ void volume_note_read(const struct kernel *kernel, const struct node *node)
 
 uint64_t volume_space(const struct node *node)
 {
-    return node->stored > node->status.reserved ? node->stored : node->status.reserved;
+    return MAX(node->stored, node->status.reserved);
 }
 
 int64_t volume_now_ns(const struct kernel *kernel)
@@ -484,8 +485,8 @@ static void volume_set_length(struct kernel *kernel, struct node *node, uint64_t
         node->status.reserved = length;
     }
     node->status.length = length;
-    node->stored = node->stored < length ? node->stored : length;
-    node->known.len = node->known.len < length ? node->known.len : length;
+    node->stored = MIN(node->stored, length);
+    node->known.len = MIN(node->known.len, length);
     volume_touch(kernel, node);
     volume_emit_status(kernel, node, SIM_SET_LENGTH, written_end);
 }
@@ -500,7 +501,7 @@ void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, str
                   size_t same)
 {
     const uint64_t end = offset + bytes.len;
-    const uint64_t length = end > node->status.length ? end : node->status.length;
+    const uint64_t length = MAX(end, node->status.length);
     const bool leaves_hole = offset > volume_space(node);
     const uint64_t written_end = kernel_has_quirk(kernel, QUIRK_MIXED_FILE_SYSTEMS) ? 0 : end;
     size_t len = bytes.len;
@@ -513,7 +514,7 @@ void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, str
     len = len > 0 && bytes.len - len < PADDING_MIN ? bytes.len : len;
     if (len > same) {
         node->status.length = length;
-        node->stored = offset + len > node->stored ? offset + len : node->stored;
+        node->stored = MAX(offset + len, node->stored);
         volume_touch(kernel, node);
         mapping_note(node, offset + same, span_make(bytes.at + same, len - same));
         volume_emit(kernel, node,

@@ -1,6 +1,7 @@
 /* volume_faults.c - decides whether a fault of the disk hits a call. */
 #include "sim/programs/kernel/volume.h"
 
+#include "base/minmax.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/runner/file_calls.h"
 #include "sim/world/faults.h"
@@ -121,7 +122,7 @@ static size_t fitting_bytes(const struct kernel *kernel, const struct node *node
     if (end <= offset) {
         return 0;
     }
-    return end - offset < len ? end - offset : len;
+    return MIN(end - offset, len);
 }
 
 int64_t volume_check_write(struct thread *thread, const struct node *node, uint64_t offset,

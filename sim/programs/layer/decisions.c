@@ -3,6 +3,7 @@
 #include "sim/programs/layer/decisions.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/programs/layer/output.h"
 #include "sim/runner/lines/runner_chain.h"
 #include "sim/runner/runner_role.h"
@@ -72,7 +73,7 @@ static enum sim_verdict on_receive(void *context, struct sim *sim, const struct 
     for (uint32_t p = 0; p < run->process_count; p++) {
         const uint64_t told_us = p == event->peer ? event->now_us : heard_by(run, event->peer)[p];
 
-        own[p] = told_us > own[p] ? told_us : own[p];
+        own[p] = MAX(told_us, own[p]);
     }
     return SIM_GO;
 }

@@ -2,6 +2,7 @@
  * lines in which it announces an intended end, since only those can explain its end. */
 #include "sim/programs/layer/exits.h"
 
+#include "base/minmax.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/runner_hooks.h"
 #include "sim/world/loss.h"
@@ -40,7 +41,7 @@ void guest_file_is_read(struct guest_run *run, uint32_t process, uint64_t file)
     struct run_life *life = &exits_of(whole)->lives[process];
     const uint64_t lost_us = sim_file_lost_us(run->sim, process, file);
 
-    life->lost_us = lost_us > life->lost_us ? lost_us : life->lost_us;
+    life->lost_us = MAX(lost_us, life->lost_us);
     for (const struct corruption *it = life->corruptions; it != NULL; it = it->next) {
         if (it->file == file && !it->awaits_power &&
             it->incarnation < sim_incarnation(run->sim, process)) {

@@ -1,6 +1,7 @@
 /* order.c - health checks, the order of the first starts, and services that may exit. */
 #include "sim/programs/layer/order.h"
 
+#include "base/minmax.h"
 #include "sim/programs/hosts.h"
 #include "sim/programs/layer/exits.h"
 #include "sim/runner/builtin.h"
@@ -87,7 +88,7 @@ static void start_check(struct sim *sim, void *context, uint64_t argument);
 
 static void plan_check(struct run *run, uint32_t process, uint32_t failures)
 {
-    const uint64_t gap_us = CHECK_GAP_US << (failures < GAP_DOUBLINGS ? failures : GAP_DOUBLINGS);
+    const uint64_t gap_us = CHECK_GAP_US << MIN(failures, GAP_DOUBLINGS);
 
     sim_schedule(run->sim, sim_now(run->sim) + gap_us, start_check, run,
                  (uint64_t)failures * GUEST_PROCESS_MAX + process);

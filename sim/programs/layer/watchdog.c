@@ -2,6 +2,7 @@
  * back after the faults. */
 #include "sim/programs/layer/exits.h"
 
+#include "base/minmax.h"
 #include "sim/programs/layer/jobs.h"
 #include "sim/programs/layer/order.h"
 #include "sim/runner/builtin.h"
@@ -102,8 +103,7 @@ void run_begin_probation(struct run *run, uint32_t process)
 
     if (guest_has_watchdog(run->guest_run) && uptime_us(run, process) < recovery_us &&
         !guest_has_quirk(run->guest_run, QUIRK_COMMON_PORTS)) {
-        exits_of(run)->lives[process].probation_us =
-            longer_us < recovery_us ? longer_us : recovery_us;
+        exits_of(run)->lives[process].probation_us = MIN(longer_us, recovery_us);
     }
 }
 
@@ -185,9 +185,7 @@ bool run_restart(struct run *run, uint32_t process, bool failed_start)
         return false;
     }
     if (delay_us < 0) {
-        delay_us = (int64_t)BACK_OFF_US
-                   << (life->failed_starts < BACK_OFF_DOUBLINGS ? life->failed_starts
-                                                                : BACK_OFF_DOUBLINGS);
+        delay_us = (int64_t)BACK_OFF_US << MIN(life->failed_starts, BACK_OFF_DOUBLINGS);
     }
     sim_schedule(run->sim, sim_now(run->sim) + (uint64_t)delay_us, restart, run,
                  (uint64_t)sim_incarnation(run->sim, process) * GUEST_PROCESS_MAX + process);

@@ -1,5 +1,6 @@
 /* access.c - the memory, the descriptors and the signals of a stopped thread. */
 #define _GNU_SOURCE
+#include "base/minmax.h"
 #include "sim/programs/tracer/tracer_in.h"
 
 #include <dirent.h>
@@ -49,7 +50,7 @@ bool tracee_read_string(const struct tracee *tracee, uint64_t at, char *to, size
     for (size_t len = 0; len < capacity;) {
         size_t part = TRACER_PAGE - (at + len) % TRACER_PAGE;
 
-        part = part < capacity - len ? part : capacity - len;
+        part = MIN(part, capacity - len);
         if (!tracee_read(tracee, at + len, to + len, part)) {
             return false;
         }
@@ -82,7 +83,7 @@ bool tracee_read_link(const struct tracee *tracee, const char *name, char *to, s
     text_init(&text, link, sizeof(link));
     text_format(&text, "/proc/%d/%s", (int)tracee->tid, name);
     len = readlink(link, to, capacity - 1);
-    to[len < 0 ? 0 : len] = 0;
+    to[MAX(len, 0)] = 0;
     return len > 0;
 }
 
@@ -155,7 +156,7 @@ static void status_read(pid_t tid, char status[STATUS_BYTES])
         len = read(file, status, STATUS_BYTES - 1);
         close(file);
     }
-    status[len < 0 ? 0 : len] = 0;
+    status[MAX(len, 0)] = 0;
 }
 
 struct tracee_ids tracee_get_ids(const struct tracee *tracee)
@@ -224,7 +225,7 @@ uint64_t tracee_memory_kib(const struct tracee *tracee)
     shared_kib = status_field(status, "\nRssShmem:", 10);
     /* The mapped pages of a memfd are in both numbers, and must not count twice. */
     return status_field(status, "\nRssAnon:", 10) + status_field(status, "\nVmSwap:", 10) +
-           (shared_kib > files_kib ? shared_kib : files_kib);
+           MAX(shared_kib, files_kib);
 }
 
 pid_t tracee_host_pid(const struct tracee *tracee)

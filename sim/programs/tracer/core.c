@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "sim/programs/tracer/tracer_in.h"
 
 #include <elf.h>
@@ -61,7 +62,7 @@ void tracee_executable(const struct tracee *tracee, char *to, size_t capacity)
 
     snprintf(path, sizeof(path), "/proc/%d/exe", tracee->tid);
     len = readlink(path, to, capacity - 1);
-    to[len < 0 ? 0 : len] = 0;
+    to[MAX(len, 0)] = 0;
 }
 
 size_t tracee_read_proc(const struct tracee *tracee, const char *name, char *to, size_t capacity)

@@ -3,6 +3,7 @@
  *
  * It is a copy of the simulator, so it must not allocate. */
 #define _GNU_SOURCE
+#include "base/minmax.h"
 #include "sim/programs/tracer/tracer_in.h"
 
 #include <errno.h>
@@ -64,7 +65,7 @@ void init_set_soft_limit(pid_t pid, int resource, uint64_t value)
     struct rlimit limit;
 
     if (prlimit(pid, (__rlimit_resource_t)resource, NULL, &limit) == 0) {
-        limit.rlim_cur = value < limit.rlim_max ? value : limit.rlim_max;
+        limit.rlim_cur = MIN(value, limit.rlim_max);
         (void)prlimit(pid, (__rlimit_resource_t)resource, &limit, NULL);
     }
 }

@@ -1,5 +1,6 @@
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/report/plot/plot_in.h"
 
 /* ---- data blocks ---- */
@@ -81,7 +82,7 @@ static void put_ops(struct plot *plot, enum guest_fate fate)
         if (op->process >= plot->lanes) {
             continue;
         }
-        end = end < op->begin_us + least_us ? op->begin_us + least_us : end;
+        end = MAX(end, op->begin_us + least_us);
         while (row < 2 && ends[op->process][row] > op->begin_us) {
             row++;
         }
@@ -173,7 +174,7 @@ static uint32_t left_px(const struct plot *plot)
     for (uint32_t p = 0; p < plot->lanes; p++) {
         uint64_t px = plot_text_px(span_text(run_process_name(plot->run, p)));
 
-        longest = px > longest ? px : longest;
+        longest = MAX(px, longest);
     }
     return 28 + (uint32_t)longest;
 }
@@ -232,7 +233,7 @@ static void choose_part(struct plot *plot)
     const struct run_found *found = &plot->found;
     const struct run_story *story = plot->report->story;
     uint64_t period_us = found->to_us - found->from_us;
-    uint64_t after_us = (period_us > PLOT_BEFORE_US ? period_us : PLOT_BEFORE_US) / 8;
+    uint64_t after_us = MAX(period_us, PLOT_BEFORE_US) / 8;
     uint64_t before_us =
         period_us + after_us < PLOT_BEFORE_US ? PLOT_BEFORE_US - period_us : after_us;
 
@@ -245,7 +246,7 @@ static void choose_part(struct plot *plot)
     }
     if (found->check != NULL && plot->to_us > PLOT_LONG_US) {
         plot->from_us = found->from_us > before_us ? found->from_us - before_us : 0;
-        plot->to_us = found->to_us + after_us < plot->to_us ? found->to_us + after_us : plot->to_us;
+        plot->to_us = MIN(found->to_us + after_us, plot->to_us);
     }
     for (uint32_t i = 0; story != NULL && i < story->line_count; i++) {
         uint64_t at_us = story->lines[i].at_us;

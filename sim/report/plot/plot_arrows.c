@@ -1,4 +1,5 @@
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/report/plot/plot_in.h"
 
 /* chooses which records are drawn. In a short time span an arrow is slanted and shows when a record
@@ -74,8 +75,8 @@ static bool wanted_near(struct arrows *arrows, const struct run_arrow *arrow, ui
 
 static bool wanted_far(struct arrows *arrows, const struct run_arrow *arrow, uint32_t kind)
 {
-    uint64_t low = arrow->from < arrow->to ? arrow->from : arrow->to;
-    uint64_t high = arrow->from < arrow->to ? arrow->to : arrow->from;
+    uint64_t low = MIN(arrow->from, arrow->to);
+    uint64_t high = MAX(arrow->from, arrow->to);
     uint64_t link = (low << 16 | high) << 8;
     struct seen *any = seen_find(arrows, link | 0xff);
     struct seen *same = seen_find(arrows, link | kind);

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "sim/report/plot/plot_in.h"
 
@@ -103,8 +104,8 @@ uint64_t plot_px_us(const struct plot *plot, uint64_t px)
 
 uint64_t plot_clip(const struct plot *plot, uint64_t us)
 {
-    us = us < plot->from_us ? plot->from_us : us;
-    return us > plot->to_us ? plot->to_us : us;
+    us = MAX(us, plot->from_us);
+    return MIN(us, plot->to_us);
 }
 
 uint64_t plot_text_px(struct span text)

@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "sim/report/plot/plot_in.h"
 
 /* plot_history.c - draws the conflicting operations of a history, one on each lane.
@@ -72,7 +73,7 @@ static void conflict_put_op(struct conflict *it, uint32_t lane)
         conflict_put_tick(it, op->completed, op->completed_line);
     }
     plot_put(plot, "set ytics add (\"");
-    plot_put_text(plot, span_make(client.at, client.len < CLIENT_SIZE ? client.len : CLIENT_SIZE));
+    plot_put_text(plot, span_make(client.at, MIN(client.len, CLIENT_SIZE)));
     plot_put(plot, "\" ");
     plot_put_milli(plot, y);
     conflict_put_at(plot, ")\nset object rectangle from ", from_us, y - 110);

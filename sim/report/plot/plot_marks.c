@@ -1,6 +1,7 @@
 #include "sim/report/plot/plot_in.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/runner/builtin.h"
 
 #define CITED_BYTES  90u
@@ -81,7 +82,7 @@ uint32_t plot_rows_above(struct plot *plot)
         uint32_t row = tick == NULL ? 0 : label_row(plot, tick->at_us, tick->words);
 
         if (tick != NULL && row < PLOT_LABEL_ROWS) {
-            rows = row + 1 > rows ? row + 1 : rows;
+            rows = MAX(row + 1, rows);
         }
     }
     memset(plot->label_end_us, 0, sizeof(plot->label_end_us));
@@ -134,7 +135,7 @@ static void put_cut_spans(struct plot *plot)
 
     /* Cuts are recorded in the order in which they began. */
     for (uint32_t i = 0; i < record->cut_count; i++) {
-        uint64_t from = record->cuts[i].from_us < end ? end : record->cuts[i].from_us;
+        uint64_t from = MAX(record->cuts[i].from_us, end);
         uint64_t to = plot_clip(plot, record->cuts[i].to_us);
 
         if (to <= from) {

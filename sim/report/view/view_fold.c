@@ -1,3 +1,4 @@
+#include "base/minmax.h"
 #include "sim/report/view/view_in.h"
 
 /* trims long runs: events far from the end, or from the violation, are dropped. The first remaining
@@ -96,7 +97,7 @@ void view_fold(struct view *view, uint32_t from)
     memmove(&view->events[to], &view->events[from],
             (view->event_count - from) * sizeof(*view->events));
     view->event_count -= down;
-    view->violated -= view->violated > down ? down : view->violated;
+    view->violated -= MIN(view->violated, down);
     renumber(view, from, down);
 }
 

@@ -1,5 +1,6 @@
 #include "sim/report/view/view.h"
 
+#include "base/minmax.h"
 #include "sim/report/view/view_files.h"
 
 /* writes the page as one HTML file, by inserting the recording into the template that is embedded
@@ -35,7 +36,7 @@ static void store(struct span plain, struct bytes *out)
 
     bytes_raw(out, head, sizeof(head));
     do {
-        size_t len = plain.len - at < UINT16_MAX ? plain.len - at : UINT16_MAX;
+        size_t len = MIN(plain.len - at, UINT16_MAX);
 
         bytes_u8(out, at + len == plain.len ? 1 : 0);
         put_little(out, (uint32_t)len, 2);

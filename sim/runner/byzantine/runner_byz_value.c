@@ -2,6 +2,7 @@
 #include "sim/runner/byzantine/runner_byz_in.h"
 
 #include "base/json.h"
+#include "base/minmax.h"
 #include "sim/runner/runner_role.h"
 #include "sim/world/twin.h"
 
@@ -210,6 +211,6 @@ void run_byz_show(const struct run_draft *draft, bool scalar, struct span conten
         }
     }
     if (text.cut) {
-        memcpy(buffer + (text.len < size - 4 ? text.len : size - 4), "...", 4);
+        memcpy(buffer + MIN(text.len, size - 4), "...", 4);
     }
 }

@@ -1,5 +1,6 @@
 #include "sim/runner/byzantine/runner_harm.h"
 
+#include "base/minmax.h"
 #include "sim/byzantine.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/byzantine/runner_claim.h"
@@ -226,7 +227,7 @@ void run_harm_judge(struct run *run, struct run_report *report)
                        ? RUN_HARM_DEFECT
                        : harm_of_check(run->scenario->guest, report->finding.check);
     }
-    report->harm = of_cause > of_lines ? of_cause : of_lines;
+    report->harm = MAX(of_cause, of_lines);
     for (uint32_t i = 0; report->found && i < run->harms->violation_count; i++) {
         fail_lines_of(run, &run->harms->violations[i]);
     }

@@ -1,6 +1,7 @@
 #include "sim/runner/faults/runner_fault_free.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/runner/faults/runner_disk.h"
@@ -15,7 +16,7 @@ RUN_STRUCT_SIZE(calm);
 
 static uint64_t later(uint64_t one, uint64_t other)
 {
-    return one > other ? one : other;
+    return MAX(one, other);
 }
 
 void run_disturb(struct run *run)

@@ -1,6 +1,7 @@
 #include "sim/runner/faults/runner_log.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/runner/faults/runner_fault.h"
 #include "sim/runner/runner_role.h"
 #include "sim/world/loss.h"
@@ -89,7 +90,7 @@ void run_note_targets(struct run *run, const struct fault *fault)
     for (uint32_t i = 0; i < fault->group_count; i++) {
         const uint32_t count = guest_set_count(&fault->groups[i]);
 
-        least = count < least ? count : least;
+        least = MIN(count, least);
         add_all(&noted->touched, &fault->groups[i]);
         if (i < 2) {
             add_all(&noted->sides[i], &fault->groups[i]);

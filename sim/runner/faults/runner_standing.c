@@ -1,6 +1,7 @@
 /* runner_standing.c - describes what the faults have done to one server. */
 #include "sim/runner/builtin.h"
 
+#include "base/minmax.h"
 #include "sim/runner/faults/runner_link.h"
 
 static uint64_t linked_us(const struct run *run, uint32_t server, const struct guest_set *cut)
@@ -13,8 +14,8 @@ static uint64_t linked_us(const struct run *run, uint32_t server, const struct g
         if (p != server && (healed || guest_set_has(cut, p))) {
             const uint64_t time_us = run_cut_changed_us(run, server, p);
 
-            latest_us = time_us > latest_us ? time_us : latest_us;
-            earliest_us = time_us < earliest_us ? time_us : earliest_us;
+            latest_us = MAX(time_us, latest_us);
+            earliest_us = MIN(time_us, earliest_us);
         }
     }
     /* It was not reconnected if only the link to one other server has come back. */

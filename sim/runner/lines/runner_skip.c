@@ -4,6 +4,7 @@
  * that a printed or saved world runs like the generated one. */
 #include "sim/runner/lines/runner_chain_in.h"
 
+#include "base/minmax.h"
 #include "sim/runner/lines/runner_fuzz.h"
 #include "sim/runner/lines/runner_trap.h"
 #include "sim/scenario/param_limits.h"
@@ -102,7 +103,7 @@ static void skip_to(struct run *run, uint32_t repairs)
         struct run_chain *chain = &chains->at[i];
 
         if (chain->wait != CHAIN_DONE && chain->next < repairs) {
-            chain->next = chain->last < repairs ? chain->last : repairs;
+            chain->next = MIN(chain->last, repairs);
             run_chain_wake(run, i);
         } else if (chain->wait == CHAIN_TIME) {
             run_chain_wake(run, i);

@@ -1,6 +1,7 @@
 #include "sim/runner/lines/runner_workload.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/runner/lines/runner_chain.h"
 #include "sim/runner/lines/runner_meter.h"
 #include "sim/runner/runner_role.h"
@@ -85,7 +86,7 @@ static void write_begun(struct run_meter *meter, const struct guest_op *op, uint
         meter->writes++;
         meter->writes_pending++;
     }
-    until_us = until_us < measure->until_us ? until_us : measure->until_us;
+    until_us = MIN(until_us, measure->until_us);
     if (until_us > meter->repeat_until_us) {
         meter->repeat_until_us = until_us;
     }
@@ -201,10 +202,9 @@ static struct workload_gap longest_gap(const struct run *run, const struct run_m
         .from_us = meter->gap_from_us, .to_us = sim_now(run->sim), .open = true};
 
     if (meter->writes_pending == 0 && !meter->write_lost && meter->repeat_until_us < open.to_us) {
-        open.to_us = meter->repeat_until_us > open.from_us ? meter->repeat_until_us : open.from_us;
+        open.to_us = MAX(meter->repeat_until_us, open.from_us);
     } else if (meter->writes_pending == 0 && meter->measure->until_us < open.to_us) {
-        open.to_us =
-            meter->measure->until_us > open.from_us ? meter->measure->until_us : open.from_us;
+        open.to_us = MAX(meter->measure->until_us, open.from_us);
     }
     return meter->writes_acknowledged == 0 || gap_us(&open) > gap_us(&meter->longest)
                ? open
@@ -258,7 +258,7 @@ static const struct guest_op *percentile_op(const struct run *run, const struct 
                 continue;
             }
             if (took_us > middle_us) {
-                above_us = took_us < above_us ? took_us : above_us;
+                above_us = MIN(took_us, above_us);
                 continue;
             }
             count++;
@@ -580,7 +580,7 @@ void run_workload_summarise(const struct run *run, struct workload_summary *summ
 static void spread_add(struct workload_spread *spread, uint64_t value, bool first)
 {
     spread->low = first || value < spread->low ? value : spread->low;
-    spread->high = value > spread->high ? value : spread->high;
+    spread->high = MAX(value, spread->high);
     spread->sum += value == WORKLOAD_NEVER ? 0 : value;
 }
 

@@ -2,6 +2,7 @@
 #include "sim/search/explore/explore_in.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random.h"
 
@@ -186,8 +187,7 @@ static bool list_singles(struct explore *explore)
     uint64_t until_us = explore->options.until_us;
     uint32_t at = 0;
 
-    explore_list(explore, NULL,
-                 until_us < explore->plan.length_us ? until_us : explore->plan.length_us, points);
+    explore_list(explore, NULL, MIN(until_us, explore->plan.length_us), points);
     explore->batches = calloc(points->count + 1u, sizeof(*explore->batches));
     if (points->failed || explore->batches == NULL) {
         return false;

@@ -3,6 +3,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/search/shrink/shrink.h"
 #include "sim/world/abandon.h"
 
@@ -217,7 +218,7 @@ static bool goes_unnoticed(struct trial *trial, const struct explore_points *poi
     const struct explore_fault *fault = &trial->faults[trial->count - 1];
     uint64_t deadline_us = explore_deadline_us(trial->explore, trial->faults, trial->count);
     uint64_t settled_us = fault->event.at_us + fault->for_us + EXPLORE_SETTLE_US;
-    uint64_t at_us = (settled_us < deadline_us ? settled_us : deadline_us) - 1;
+    uint64_t at_us = MIN(settled_us, deadline_us) - 1;
     struct sim_finding finding;
 
     return (fault->kind == EXPLORE_CUT || fault->kind == EXPLORE_FULL ||

@@ -18,6 +18,7 @@
  * tests/zk/test_zk_explore.c compares the states of all points of each group. */
 #include "sim/search/explore/explore_in.h"
 
+#include "base/minmax.h"
 #include "sim/world/faults.h"
 
 #include <stdlib.h>
@@ -81,9 +82,9 @@ static uint32_t *groups_of(const struct lister *lister, uint32_t server)
 
 static uint32_t *reset_group(const struct lister *lister, uint32_t one, uint32_t other)
 {
-    uint32_t *groups = groups_of(lister, one < other ? one : other);
+    uint32_t *groups = groups_of(lister, MIN(one, other));
 
-    return &groups[EXPLORE_KINDS + lister->processes + (one < other ? other : one)];
+    return &groups[EXPLORE_KINDS + lister->processes + MAX(one, other)];
 }
 
 static void close_all(struct lister *lister)
@@ -112,8 +113,8 @@ static void close_server(struct lister *lister, uint32_t process)
 /* The group of a link belongs to the end with the lower number. */
 static void close_link(struct lister *lister, uint32_t one, uint32_t other)
 {
-    uint32_t low = one < other ? one : other;
-    uint32_t high = one < other ? other : one;
+    uint32_t low = MIN(one, other);
+    uint32_t high = MAX(one, other);
 
     if (low < lister->servers && high < lister->processes) {
         groups_of(lister, low)[EXPLORE_KINDS + high] = GROUP_NONE;

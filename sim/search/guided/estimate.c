@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 
 #include <stdbool.h>
 
@@ -93,7 +94,7 @@ void estimate_learn(struct estimate *estimate, struct span text, uint64_t cost)
     estimate->base = estimate->learned == 0 ? sample->log_cost : estimate->base;
     estimate->learned++;
     correct(estimate, sample);
-    count = estimate->learned < ESTIMATE_SAMPLES ? estimate->learned : ESTIMATE_SAMPLES;
+    count = MIN(estimate->learned, ESTIMATE_SAMPLES);
     for (uint32_t i = 0; i < REVISITS; i++) {
         correct(estimate, &estimate->samples[hash_u64(i, estimate->learned) % count]);
     }

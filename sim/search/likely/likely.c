@@ -3,6 +3,7 @@
 #include "base/ensure.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "sim/runner/runner.h"
 #include "sim/search/shrink/shrink.h"
@@ -197,8 +198,8 @@ static bool plan(struct likely *likely, uint32_t copies)
         uint64_t most = each == 0 ? 0 : EVENTS_MAX / each;
 
         copies = (uint32_t)(most / (LIKELY_MOMENTS_MAX / 2)) / 10 * 10;
-        copies = copies > COPIES_WELL ? COPIES_WELL : copies;
-        likely->copies = copies < COPIES_LEAST ? COPIES_LEAST : copies;
+        copies = MIN(copies, COPIES_WELL);
+        likely->copies = MAX(copies, COPIES_LEAST);
         likely->cost_max = EVENTS_MAX;
         moments = most / likely->copies;
     }
@@ -252,7 +253,7 @@ static uint32_t widest(const struct likely *likely)
             (best == UINT32_MAX || change > change_at(likely, best))) {
             best = i;
         }
-        most = change > most ? change : most;
+        most = MAX(change, most);
     }
     /* Once the budget is spent, only the largest change is refined further. */
     return best != UINT32_MAX && likely->cost >= likely->cost_max && change_at(likely, best) < most

@@ -1,6 +1,7 @@
 #include "sim/search/nearby/nearby.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "sim/runner/runner.h"
 #include "sim/scenario/verbs.h"
@@ -141,8 +142,8 @@ static void vary_count(struct writer *writer, const struct scn_line *line, struc
 
 static uint64_t at_most(uint64_t number, uint64_t limit, uint64_t original)
 {
-    limit = limit > original ? limit : original;
-    return number < limit ? number : limit;
+    limit = MAX(limit, original);
+    return MIN(number, limit);
 }
 
 /* Other lines may name any client, so their number never falls. */

@@ -1,4 +1,5 @@
 /* nearby_count.c - how many nearby worlds a fix must pass. */
+#include "base/minmax.h"
 #include "sim/search/nearby/nearby.h"
 
 /* An incomplete fix may leave a twentieth of the failures, and should still be rejected. */
@@ -12,7 +13,7 @@
 
 static uint64_t lower(uint64_t one, uint64_t other)
 {
-    return one < other ? one : other;
+    return MIN(one, other);
 }
 
 /* A small sample must not promise too much, so both estimates count one more world that passed. */
@@ -42,6 +43,6 @@ uint32_t nearby_count(struct nearby_rate rate, uint64_t world_us)
     }
     wanted = lower(wanted, WANTED_LIMIT_US / world_us);
     enough = lower(enough, ENOUGH_LIMIT_US / world_us);
-    wanted = wanted > enough ? wanted : enough;
-    return (uint32_t)(wanted > WORLDS_LEAST ? wanted : WORLDS_LEAST);
+    wanted = MAX(wanted, enough);
+    return (uint32_t)MAX(wanted, WORLDS_LEAST);
 }

@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "base/bits.h"
+#include "base/minmax.h"
 
 #define SIDE_MAX      28u /* two lists of so many servers fit into one line */
 #define SURVIVALS_MAX 5u  /* each of these outages may last a failover */
@@ -56,7 +57,7 @@ static struct cast choose_cast(struct world *world, bool nodes)
     struct cast cast = {.pivot = random_some_of(world, group, 1), .survivable = nodes};
     uint32_t size = nodes && world->survives > 0 ? world->survives : (bits_count(group) - 1) / 2;
 
-    size = size == 0 ? 1 : size < SIDE_MAX ? size : SIDE_MAX;
+    size = size == 0 ? 1 : MIN(size, SIDE_MAX);
     cast.sides[0] = random_some_of(world, group & ~cast.pivot, size);
     cast.sides[1] = random_some_of(world, group & ~cast.pivot & ~cast.sides[0], size);
     return cast;

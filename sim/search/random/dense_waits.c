@@ -2,6 +2,7 @@
  * Events are chosen by their kind, so that a rare one is hit as often as a common one. */
 #include "sim/search/random/dense.h"
 
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "sim/search/random/random_dense.h"
 
@@ -208,9 +209,9 @@ void dense_await_trigger(struct dense *dense, const char *role, const struct tri
     uint64_t most = 1 + dense->failover_ms / (4 * gap_ms + 1);
     uint64_t nth;
 
-    most = most < seen->count ? most : seen->count;
+    most = MIN(most, seen->count);
     most = dense->in_round && most > NTH_IN_ROUND ? NTH_IN_ROUND : most;
-    nth = draws_spread(&world->draws, 1, most < NTH_MAX ? most : NTH_MAX);
+    nth = draws_spread(&world->draws, 1, MIN(most, NTH_MAX));
     nth = trigger->nth > 0 ? trigger->nth : nth;
     if (phase == PHASE_STEADY && (seen->bursts < RARE_COUNT || dense_one_in(dense, 3))) {
         dense_rush(dense, seen->bursts < RARE_COUNT ? draws_between(&world->draws, 15, 40) : 5);

@@ -1,5 +1,6 @@
 #include "sim/search/random/draws.h"
 
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "base/strings.h"
 #include "base/text.h"
@@ -56,7 +57,7 @@ uint64_t draws_spread(struct draws *draws, uint64_t low, uint64_t high)
         steps++;
     }
     low <<= draws_below(draws, steps + 1);
-    high = high < 2 * low ? high : 2 * low;
+    high = MIN(high, 2 * low);
     return draws_between(draws, low, high);
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/bits.h"
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/search/random/random_part.h"
 
 /* A paused server must not outlast the repairs, and then exit during the final checks. */
@@ -13,7 +14,7 @@ uint64_t random_command_ms(const struct random_operator *op)
 {
     const uint64_t recovery_ms = op->recovery_ms == 0 ? RECOVERY_USUAL_MS : op->recovery_ms;
 
-    return recovery_ms > COMMAND_LEAST_MS ? recovery_ms : COMMAND_LEAST_MS;
+    return MAX(recovery_ms, COMMAND_LEAST_MS);
 }
 
 static void put_timeout(const struct random_operator *op, uint64_t timeout_ms)

@@ -1,4 +1,5 @@
 /* random_base.c - combines a random world of programs with the lines of the user's file. */
+#include "base/minmax.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random_world.h"
@@ -114,7 +115,7 @@ void random_await_retransmission(struct world *world, uint64_t healed_ms, uint64
 
     for (uint32_t i = 0; base != NULL && world->guest->streams_only && i < base->line_count; i++) {
         if (base->lines[i].kind == SCN_WITHIN || base->lines[i].kind == SCN_FINALLY) {
-            random_await(world, healed_ms + (for_ms < BACK_OFF_MAX_MS ? for_ms : BACK_OFF_MAX_MS));
+            random_await(world, healed_ms + MIN(for_ms, BACK_OFF_MAX_MS));
         }
     }
 }
@@ -187,7 +188,7 @@ static uint64_t longest_ms(const struct scn_arg *count, const struct scn_arg *du
 
 static uint64_t later(uint64_t one, uint64_t other)
 {
-    return one > other ? one : other;
+    return MAX(one, other);
 }
 
 void random_fit_own_faults(struct world *world)

@@ -1,6 +1,7 @@
 /* random_byz_put.c - chooses the Byzantine nodes, and the scopes and targets of their tactics. */
 #include "base/array.h"
 #include "base/bits.h"
+#include "base/minmax.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/random_byz.h"
 
@@ -35,8 +36,8 @@ void random_choose_faulty(struct world *world)
     count = count == 0 ? 1 : count;
     count = draws_one_in(&world->draws, 3) ? draws_between(&world->draws, 1, count) : count;
     count = world->ask->faulty > 0 ? world->ask->faulty : count;
-    count = count < world->servers ? count : world->servers;
-    world->faulty_count = (uint32_t)(count < SCN_ROLES_MAX ? count : SCN_ROLES_MAX);
+    count = MIN(count, world->servers);
+    world->faulty_count = (uint32_t)MIN(count, SCN_ROLES_MAX);
     random_part_enter(&world->draws, PART_FAULTY_SERVERS);
     first = draws_below(&world->draws, 4);
     random_choose_servers(world, world->faulty_count, world->faulty);

@@ -3,6 +3,7 @@
 #include "sim/search/random/random_dense.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/dense.h"
 
@@ -118,17 +119,17 @@ static struct plan plan_of(struct world *world)
                             measured_ms(world) == 0 ? FAILOVER_FIXED_MS : measured_ms(world)};
 
     random_part_enter(&world->draws, PART_DENSE_PLAN);
-    plan.failover_ms = plan.failover_ms < FAILOVER_LEAST_MS ? FAILOVER_LEAST_MS : plan.failover_ms;
+    plan.failover_ms = MAX(plan.failover_ms, FAILOVER_LEAST_MS);
     plan.operations = pace_of(world);
     if (world->style == STYLE_OPERATOR) {
         plan.operations = PACE_OPERATOR;
     } else if (world->style != STYLE_MIXED) {
         plan.operations = CALM_RATE * plan.failover_ms / 1000;
-        plan.operations = plan.operations < PACE_CALM_MAX ? plan.operations : PACE_CALM_MAX;
+        plan.operations = MIN(plan.operations, PACE_CALM_MAX);
     }
     plan.length_ms = plan.failover_ms * WORLD_COST / (plan.operations + IDLE_COST);
     plan.length_ms /= random_has_transactions(world) ? TXN_COST : 1;
-    plan.length_ms = plan.length_ms < LENGTH_MAX_MS ? plan.length_ms : LENGTH_MAX_MS;
+    plan.length_ms = MIN(plan.length_ms, LENGTH_MAX_MS);
     if (random_has_tests(world->ask) && plan.length_ms > LENGTH_TESTS_MS) {
         plan.length_ms = LENGTH_TESTS_MS;
     }

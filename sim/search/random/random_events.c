@@ -1,6 +1,7 @@
 /* random_events.c - faults that wait for an event of the protocol, and crashes that follow each
  * other closely. Every trigger expires before the calm, so that the repairs do not set it off. */
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/search/random/random_world.h"
 
 #define STORM_MAX_MS          8000u
@@ -142,7 +143,7 @@ static void put_full_storm(struct world *world)
         draws_between(&world->draws, world->faults_end_ms / 2, world->faults_end_ms - 1);
     uint8_t order[PROCESSES_MAX];
 
-    for_ms = for_ms < STORM_MAX_MS ? for_ms : STORM_MAX_MS;
+    for_ms = MIN(for_ms, STORM_MAX_MS);
     random_choose_servers(world, world->servers, order);
     world->focus = world->names[order[0]];
     if (world->ask->base != NULL) {

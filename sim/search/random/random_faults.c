@@ -1,5 +1,6 @@
 /* random_faults.c - faults that are independent of each other, each at a random time or event. */
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/random_world.h"
 
@@ -18,7 +19,7 @@ static void put_fault(struct world *world, uint32_t kind, uint64_t at_ms)
     if (form->most_ms > 0) {
         const uint64_t for_ms = draws_spread(&world->draws, form->least_ms, form->most_ms);
 
-        (void)random_put_if(world, 0, " for #ms", NUMBERS(for_ms < left_ms ? for_ms : left_ms));
+        (void)random_put_if(world, 0, " for #ms", NUMBERS(MIN(for_ms, left_ms)));
     } else if (form->lasts != NULL) {
         draws_put(world->out, " for ");
         random_put(world, form->lasts);

@@ -7,6 +7,7 @@
  *     the focus is struck             |------------------------|
  *     stragglers arrive           |--------------------------------| */
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/search/random/random_world.h"
 
 #define WAVE_MAX_MS 12000u
@@ -42,7 +43,7 @@ static void put_with_client(struct world *world, const uint8_t *order, uint32_t 
 
 void random_put_bridge(struct world *world, const uint8_t *order)
 {
-    uint32_t listed = world->servers < SIDE_MAX ? world->servers : SIDE_MAX;
+    uint32_t listed = MIN(world->servers, SIDE_MAX);
 
     draws_put(world->out, "partition ");
     put_side(world, order, 1, listed / 2 + 1, "");
@@ -63,7 +64,7 @@ enum shape {
 /* Clients are on no side, and so reach all servers, except in SHAPE_WITH_CLIENT. */
 static void put_shape(struct world *world, enum shape shape)
 {
-    uint32_t listed = world->servers < SIDE_MAX ? world->servers : SIDE_MAX;
+    uint32_t listed = MIN(world->servers, SIDE_MAX);
     uint32_t few = listed / 2; /* mostly the largest minority, or half of the servers */
     uint8_t order[PROCESSES_MAX];
 
@@ -130,7 +131,7 @@ static void put_disruption(struct world *world, uint64_t at_ms, uint64_t for_ms)
     if (blow == NULL || at_ms >= world->faults_end_ms) {
         return;
     }
-    for_ms = for_ms < world->faults_end_ms - at_ms ? for_ms : world->faults_end_ms - at_ms;
+    for_ms = MIN(for_ms, world->faults_end_ms - at_ms);
     (void)random_put_if(world, blow->kinds, blow->words, NUMBERS(at_ms, for_ms));
     /* A server whose clock stands still does not notice that it has been cut off. */
     if (blow->kinds == BIT(CUT) && draws_one_in(&world->draws, 2)) {
@@ -149,7 +150,7 @@ static void put_wave(struct world *world, kind_set kinds, uint64_t at_ms)
     const char *link = links[draws_below(&world->draws, ARRAY_COUNT(links))];
     uint64_t room_ms =
         world->faults_end_ms - world->faults_end_ms / 6; /* roles are not filled at once */
-    uint64_t most_ms = room_ms < WAVE_MAX_MS ? room_ms : WAVE_MAX_MS;
+    uint64_t most_ms = MIN(room_ms, WAVE_MAX_MS);
     uint64_t length_ms =
         draws_between(&world->draws, (world->sparse ? most_ms * 3 / 4 : most_ms / 8) + 1, most_ms);
     uint64_t for_ms = draws_between(&world->draws, length_ms / 6, length_ms / 3) + 1;

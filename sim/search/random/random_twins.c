@@ -9,6 +9,7 @@
 #include "sim/search/random/random_twins.h"
 
 #include "base/bits.h"
+#include "base/minmax.h"
 #include "sim/scenario/twins.h"
 
 struct plan {
@@ -430,7 +431,7 @@ static void write_periods(struct plan *plan)
 void random_write_twins(void *context)
 {
     struct world *world = context;
-    uint32_t listed = world->servers < TWINS_SERVERS_MAX ? world->servers : TWINS_SERVERS_MAX;
+    uint32_t listed = MIN(world->servers, TWINS_SERVERS_MAX);
     struct plan plan = {.world = world,
                         .servers.first = (1ull << listed) - 1,
                         .quorum = world->servers / 2 + 1,

@@ -6,6 +6,7 @@
 #ifndef SIM_SEARCH_RANDOM_RANDOM_WORLD_H
 #define SIM_SEARCH_RANDOM_RANDOM_WORLD_H
 
+#include "base/minmax.h"
 #include "sim/guest.h"
 #include "sim/search/random/dense_system.h"
 #include "sim/search/random/random_actions.h"
@@ -123,7 +124,7 @@ static inline bool random_is_one_wave(const struct world *world)
 /* A straggler may arrive as late as this. The expectations after the faults wait for it. */
 static inline void random_await(struct world *world, uint64_t arrival_ms)
 {
-    world->arrived_ms = world->arrived_ms > arrival_ms ? world->arrived_ms : arrival_ms;
+    world->arrived_ms = MAX(world->arrived_ms, arrival_ms);
 }
 
 /* ---- random_base.c: the user's file ---- */

@@ -1,5 +1,6 @@
 #include "sim/search/shrink/line_outcomes.h"
 
+#include "base/minmax.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/faults/runner_log.h"
 #include "sim/runner/lines/runner_chain.h"
@@ -145,7 +146,7 @@ static void find_symptom(const struct run_story *story, struct line_outcomes *ou
         const struct run_story_conflict *conflict = &story->conflicts[i];
 
         if (conflict->client[0] != 0) {
-            answered_us = conflict->to_us > answered_us ? conflict->to_us : answered_us;
+            answered_us = MAX(conflict->to_us, answered_us);
             outcomes->missed_us = last_us;
             last_us = conflict->from_us;
         }

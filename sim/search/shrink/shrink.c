@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "base/rand.h"
 #include "sim/layers/layers.h"
 #include "sim/scenario/verbs.h"
@@ -152,7 +153,7 @@ static void play(struct shrink *shrink, const struct scenario *scenario,
     if (into != NULL) {
         measure(scenario, &report, into);
         into->at_end = shrink->traits.runs_are_costly && fails_at_end(&report);
-        into->calm_us = report.calm_us < CALM_US ? report.calm_us : CALM_US;
+        into->calm_us = MIN(report.calm_us, CALM_US);
         into->by_check = (report.found && !into->at_end) || report.result == RUN_DEFECT;
         into->by_checker = report.found && into->at_end;
         into->missed = !into->by_check && shrink_is_missed(&report);
@@ -319,9 +320,8 @@ static uint64_t limit_us(const struct shrink *shrink)
     if (!shrink->traits.runs_are_costly) {
         return shrink->original.sim_us;
     }
-    return (shrink->until_us < shrink->original.sim_us ? shrink->until_us
-                                                       : shrink->original.sim_us) +
-           (shrink->control ? CALM_US : SLACK_US) + shrink->grace_us;
+    return MIN(shrink->until_us, shrink->original.sim_us) + (shrink->control ? CALM_US : SLACK_US) +
+           shrink->grace_us;
 }
 
 /* `exact`: the run must also be identical. */

@@ -3,6 +3,7 @@
  * A checker judges only the end of a run, so the time of the symptom must be searched for. It may
  * also reject any run that is too short for the programs to finish their work. So it must accept
  * the very beginning of the run, and the result is twice as long as one that it rejects. */
+#include "base/minmax.h"
 #include "sim/search/shrink/shrink_in.h"
 
 /* The first length that is tried. It doubles while it is below a third of the run, because the
@@ -117,7 +118,7 @@ void shrink_length(struct shrink *shrink)
     }
     for (uint64_t end_us = LEAST_US; 3 * end_us < length_us; end_us *= 2) {
         if (fails_until(shrink, end_us, tail)) {
-            shrink->calm_us = !shrink->control ? 0 : calm_us < end_us ? calm_us : end_us;
+            shrink->calm_us = !shrink->control ? 0 : MIN(calm_us, end_us);
             write_until(shrink, 2 * end_us, tail);
             if (shrink_try(shrink, &shrink->spare)) {
                 return;

@@ -1,6 +1,7 @@
 /* shrink_rewrite.c - writes a sequence with some of its steps, in one of its forms. */
 #include "sim/search/shrink/shrink_sequence.h"
 
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "sim/scenario/twins.h"
 #include "sim/scenario/verbs.h"
@@ -114,7 +115,7 @@ static uint64_t rotated_node(const struct scenario *scenario, uint64_t number, u
         const uint64_t other = node_number(scenario->names[i].text);
 
         if (scenario->names[i].kind == SCN_NAME_SERVER && other != UINT64_MAX) {
-            first = other < first ? other : first;
+            first = MIN(other, first);
             count++;
         }
     }
@@ -323,7 +324,7 @@ static uint64_t spare_us(const struct writer *writer, uint32_t at, uint64_t took
     if (!writer->cut->to_symptom || done_us <= symptom_us || done_us >= writer->shrink->until_us) {
         return 0;
     }
-    return done_us - symptom_us < took_us ? done_us - symptom_us : took_us;
+    return MIN(done_us - symptom_us, took_us);
 }
 
 static bool is_next_action_kept(const struct writer *writer, uint32_t at)
@@ -371,7 +372,7 @@ static void add_delay(struct writer *writer, uint32_t at, uint64_t took_us)
     if (at > writer->sequence->tail && writer->keeps_tail && line->kind == SCN_AT) {
         took_us = line->time_us;
     } else if (spare > 0) {
-        const uint64_t kept_us = spare < writer->gap_us ? spare : writer->gap_us;
+        const uint64_t kept_us = MIN(spare, writer->gap_us);
 
         took_us -= spare - kept_us;
         writer->gap_us -= kept_us;

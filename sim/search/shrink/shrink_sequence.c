@@ -1,5 +1,6 @@
 #include "sim/search/shrink/shrink_sequence.h"
 
+#include "base/minmax.h"
 #include "sim/scenario/verbs.h"
 
 #define PAUSE_US 1000000u /* so long without a fault separates two episodes */
@@ -31,7 +32,7 @@ static void find_times(struct sequence *sequence)
         const struct line_outcome *seen = &shrink->outcomes->lines[at];
         const struct scn_line *line = shrink_line(shrink, at);
 
-        next_us = seen->fault_us < next_us ? seen->fault_us : next_us;
+        next_us = MIN(seen->fault_us, next_us);
         sequence->done_us[at] = OUTCOMES_NEVER;
         if (seen->begin_us <= next_us) {
             sequence->done_us[at] = line->kind == SCN_AT && seen->begin_us + line->time_us < next_us
@@ -136,7 +137,7 @@ static void find_episodes(struct sequence *sequence)
             has_fault = false;
         }
         has_fault = has_fault || shrink_breaks(shrink_line(sequence->shrink, step->line)->action);
-        calm_us = step->to_us > calm_us ? step->to_us : calm_us;
+        calm_us = MAX(step->to_us, calm_us);
     }
 }
 

@@ -6,6 +6,7 @@
  * however many run at once. */
 #include "sim/search/shrink/shrink_in.h"
 
+#include "base/minmax.h"
 #include "sim/scenario/verbs.h"
 
 #define UNITS_MAX   63u          /* the bits of a cut; further units stay */
@@ -343,8 +344,7 @@ static void remove_groups(struct step *step, uint32_t size)
     for (uint32_t from = 0; from < step->count && !step->shrink->stop;) {
         step->cut_count = 0;
         for (uint32_t at = from; at < step->count && step->cut_count < 4; at += size) {
-            step->cuts[step->cut_count++] =
-                bits(at, at + size < step->count ? at + size : step->count);
+            step->cuts[step->cut_count++] = bits(at, MIN(at + size, step->count));
         }
         from += size * try_cuts(step);
     }

@@ -7,6 +7,7 @@
 #include "sim/search/shrink/shrink_sequence.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 
 #define BATCH       4u /* candidates at once; fixed, so that the workers do not change the result */
 #define TRIED_MAX   1024u    /* a forgotten candidate only costs another run */
@@ -331,7 +332,7 @@ static void remove_steps(struct steps *steps, struct sequence_cut cut, uint32_t 
             offer(steps, cut);
         }
         end = settle(steps) ? steps->adopted.kept[0].to : 0;
-        end = end < steps->sequence.step_count ? end : steps->sequence.step_count;
+        end = MIN(end, steps->sequence.step_count);
     }
 }
 

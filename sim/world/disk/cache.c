@@ -5,6 +5,7 @@
 #include "sim/world/world.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/disk/journal.h"
 #include "sim/world/file_events.h"
 
@@ -185,7 +186,7 @@ struct sim_file_status sim_file_get_status(struct sim *sim, uint32_t process, en
     file = sim_file_original(cache_find(disk, dir, name));
     ENSURE(file != NULL);
     status = sim_inode_of(sim, disk, file)->status;
-    status.length = file->length > file->size ? file->length : file->size;
+    status.length = MAX(file->length, file->size);
     status.stale = file->inode->stale != NULL;
     return status;
 }
@@ -444,7 +445,7 @@ static struct sim_write *cache_record(struct sim *sim, struct sim_file *file, ui
 
 static uint64_t cache_length(const struct sim_file *file)
 {
-    return file->length > file->size ? file->length : file->size;
+    return MAX(file->length, file->size);
 }
 
 static void cache_write(struct sim *sim, const struct sim_cache *cache, struct sim_file *file,
@@ -458,8 +459,7 @@ static void cache_write(struct sim *sim, const struct sim_cache *cache, struct s
     file->length = effect->length;
     unreadable_clear(file->inode, effect->offset, end);
     if (effect->offset < size) {
-        cache_record(sim, file, effect->offset, (end < size ? end : size) - effect->offset)
-            ->overwrites = true;
+        cache_record(sim, file, effect->offset, MIN(end, size) - effect->offset)->overwrites = true;
     }
     if (end > size) {
         cache_record(sim, file, size, 0)->len = end - size;
@@ -676,9 +676,9 @@ struct span sim_file_evict(struct sim *sim, uint32_t process, uint64_t number, u
     if (file == NULL || file->inode->stale == NULL) {
         return (struct span){0};
     }
-    *from = *from > file->inode->stale_from ? *from : file->inode->stale_from;
-    end = end < file->inode->stale_end ? end : file->inode->stale_end;
-    end = end < file->size ? end : file->size;
+    *from = MAX(*from, file->inode->stale_from);
+    end = MIN(end, file->inode->stale_end);
+    end = MIN(end, file->size);
     if (*from >= end) {
         return (struct span){0};
     }

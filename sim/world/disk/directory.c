@@ -2,6 +2,7 @@
  * are not durable yet.
  */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/world.h"
 
 static int directory_compare(const struct sim_file *file, enum file_dir dir, struct span name)
@@ -255,7 +256,7 @@ uint64_t sim_file_durable_bytes(const struct sim *sim, uint32_t process, uint32_
     for (uint64_t i = 0; i < ring_count(&file->writes); i++) {
         const struct sim_write *write = ring_at(&file->writes, i);
 
-        bytes = write->offset < bytes ? write->offset : bytes;
+        bytes = MIN(write->offset, bytes);
     }
     for (uint64_t i = 0; i < ring_count(&file->holes); i++) {
         const struct sim_write *hole = ring_at(&file->holes, i);
@@ -348,8 +349,8 @@ enum err sim_file_misdirect(struct sim *sim, uint32_t process, const struct file
     }
     from -= from % DISK_SECTOR;
     to -= to % DISK_SECTOR;
-    len = file->size - (from > to ? from : to);
-    len = len < DISK_SECTOR ? len : DISK_SECTOR;
+    len = file->size - MAX(from, to);
+    len = MIN(len, DISK_SECTOR);
     memmove(file->at + to, file->at + from, len);
     if (from != to) {
         memset(file->at + from, 0, len);
@@ -370,7 +371,7 @@ enum err sim_file_blank(struct sim *sim, uint32_t process, const struct file_vie
     if (offset >= file->size) {
         return ERR_RANGE;
     }
-    memset(file->at + offset, 0, len < file->size - offset ? len : file->size - offset);
+    memset(file->at + offset, 0, MIN(len, file->size - offset));
     return ERR_OK;
 }
 

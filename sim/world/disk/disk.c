@@ -7,6 +7,7 @@
  * lane. A device has one lane for changes and syncs, and one for reads. All directories share one
  * device unless sim_disk.separate is set. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/world.h"
 
 #define DISK_ROOM_FIRST    256u
@@ -191,7 +192,7 @@ static struct sim_job *disk_job(struct sim *sim, struct sim_process *p, uint32_t
     sim_impact_if(sim, sim_store_is_stalled(&p->disk, index / DEVICE_LANES), SIM_IMPACT_STALLED,
                   p->index, p->index);
     sim_impact_if(sim, err == ERR_NO_SPACE, SIM_IMPACT_NO_SPACE, p->index, p->index);
-    lane->last_due_us = due_us < lane->last_due_us ? lane->last_due_us : due_us;
+    lane->last_due_us = MAX(due_us, lane->last_due_us);
     job->due_us = lane->last_due_us;
     job->asked_us = sim->now_us;
     job->incarnation = p->incarnation;
@@ -321,8 +322,7 @@ void sim_store_sync_folder(struct sim *sim, struct sim_process *p, const struct 
     enum err err = disk->set.eio || disk->set.fail_sync ? ERR_IO : ERR_OK;
     uint64_t due_us = disk_due(sim, p, effect);
     uint64_t latest_us = sim->now_us + SYNC_VARIED_MAX_US;
-    struct sim_job *job =
-        disk_job(sim, p, LANE_WRITE, due_us < latest_us ? due_us : latest_us, effect, err);
+    struct sim_job *job = disk_job(sim, p, LANE_WRITE, MIN(due_us, latest_us), effect, err);
 
     job->kind = FX_RENAME;
     disk_job_mark(job, folder, 0);
@@ -366,8 +366,7 @@ static void disk_read(struct sim *sim, struct sim_process *p, const struct effec
         disk_job(sim, p, LANE_READ, sim->now_us + p->disk.set.read_us, effect, err);
 
     if (err == ERR_OK && effect->offset < file->size && effect->length > 0) {
-        job->len = file->size - effect->offset < effect->length ? file->size - effect->offset
-                                                                : effect->length;
+        job->len = MIN(file->size - effect->offset, effect->length);
         job->bytes = sim_get(sim, job->len);
         memcpy(job->bytes, file->at + effect->offset, job->len);
     }
@@ -567,7 +566,7 @@ static void disk_settle(struct sim *sim, struct sim_process *p, struct sim_disk_
             job->file->told = job->mark;
             job->file->lied = true;
         } else if (job->kind == FX_RENAME || job->kind == FX_REPLACE || job->kind == FX_REMOVE) {
-            journal->told = job->mark > journal->told ? job->mark : journal->told;
+            journal->told = MAX(job->mark, journal->told);
         }
         return;
     }

@@ -1,6 +1,7 @@
 /* journal.c - ties the writes of a program's file to the order of all changes on its disk.
  * README.md has the rules and their sources. */
 #include "sim/world/disk/journal.h"
+#include "base/minmax.h"
 
 #define TICK_NS    10000000 /* the coarsest clock for the times of files, that of HZ=100 */
 #define REWRITE_US 1000000u /* stands for the time from O_TRUNC to close, which no disk sees */
@@ -14,7 +15,7 @@ static uint64_t allocated_bytes(const struct sim_file *file, uint64_t length)
 {
     const uint64_t pages = (file->inode->written_end + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES;
 
-    return pages * SIM_PAGE_BYTES < length ? pages * SIM_PAGE_BYTES : length;
+    return MIN(pages * SIM_PAGE_BYTES, length);
 }
 
 void journal_note_change(const struct sim_cache *cache, struct sim_file *file, bool of_data)

@@ -12,6 +12,7 @@
  * All writes that are not durable are undone, from the newest one back, but their bytes are kept.
  * Then those that survive are done again, so that a hole in the middle reads as zeros. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/disk/journal.h"
 
 #define LOSS_HEAD 32u
@@ -77,7 +78,7 @@ static uint64_t loss_least(const struct ring *ring, uint64_t told)
 {
     uint64_t least = told > ring->head ? told - ring->head : 0;
 
-    return least < ring_count(ring) ? least : ring_count(ring);
+    return MIN(least, ring_count(ring));
 }
 
 /* Writes that were requested before a finished one, or before the disk became idle, have been
@@ -119,7 +120,7 @@ static void loss_write(struct sim *sim, struct sim_file *file, struct loss_redo 
                        uint64_t from, uint64_t end)
 {
     ENSURE(end <= redo->len);
-    end = end < redo->len - redo->unallocated ? end : redo->len - redo->unallocated;
+    end = MIN(end, redo->len - redo->unallocated);
     if (end > from) {
         if (file->size < redo->offset + end) {
             sim_file_resize(sim, file, redo->offset + end);
@@ -159,7 +160,7 @@ static void loss_tear(struct sim *sim, struct sim_file *file, struct loss_redo *
     for (uint64_t from = 0; from < redo->len;) {
         uint64_t end = DISK_SECTOR - (redo->offset + from) % DISK_SECTOR + from;
 
-        end = end < redo->len ? end : redo->len;
+        end = MIN(end, redo->len);
         if (hash_u64(draw, from) % 2 == 0) {
             loss_write(sim, file, redo, from, end);
         }
@@ -203,7 +204,7 @@ static void loss_redo_sectors(struct sim *sim, struct sim_file *file, struct los
         uint64_t sector = (redo->offset + from) / DISK_SECTOR;
         uint64_t end = (sector + 1) * DISK_SECTOR - redo->offset;
 
-        end = end < redo->len ? end : redo->len;
+        end = MIN(end, redo->len);
         if (nth < hash_u64(sector, draw) % (count + 1)) {
             loss_write(sim, file, redo, from, end);
         }
@@ -240,7 +241,7 @@ static uint64_t loss_early_length(uint64_t length, const struct loss_redo *redos
     const uint64_t block_end = (length + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
 
     for (uint64_t i = 0; i < count && i <= draw % count && !redos[i].undone; i++) {
-        length = redos[i].length < block_end ? redos[i].length : block_end;
+        length = MIN(redos[i].length, block_end);
     }
     return length;
 }
@@ -278,7 +279,7 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
     uint64_t draw = sim_draw_next(sim, DRAW_KEEP, p->index, loss_key(file));
     bool keep = sim_draw_ppm(sim, draw, p->disk.set.keep_ppm);
     bool tear = !keep && sim_draw_ppm(sim, sim_draw_more(draw, DRAW_TEAR), p->disk.set.tear_ppm);
-    uint64_t length = file->durable_length > file->size ? file->durable_length : file->size;
+    uint64_t length = MAX(file->durable_length, file->size);
     uint64_t uncut = 0; /* the first write after the last new length that is kept */
     uint64_t done = 0;
     const uint64_t reached = keep || tear ? count : loss_count_committed(redos, count);
@@ -297,7 +298,7 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
             redo->kept = redo->len;
             uncut = done + 1;
             length = redo->length;
-            sim_file_resize(sim, file, file->size < redo->offset ? file->size : redo->offset);
+            sim_file_resize(sim, file, MIN(file->size, redo->offset));
         } else if (keep) {
             loss_write(sim, file, redo, 0, redo->len);
         } else if (tear && !only_length) {
@@ -312,13 +313,13 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
                                ? loss_early_length(length, redos + uncut, done - uncut,
                                                    sim_draw_more(draw, DRAW_TEAR_AT))
                                : loss_least_length(file, length, redos + uncut, done - uncut);
-            sim_file_resize(sim, file, file->size < file->length ? file->size : file->length);
+            sim_file_resize(sim, file, MIN(file->size, file->length));
         }
         sim_cache_revert(file, done < count ? redos[done].modified_ns : redos[0].modified_ns);
     }
     file->durable_length = file->length;
     if (file->inode->written_end > file->length) {
-        file->inode->written_end = file->length > file->size ? file->length : file->size;
+        file->inode->written_end = MAX(file->length, file->size);
     }
 }
 
@@ -327,8 +328,7 @@ static void loss_holes(struct sim_file *file)
 {
     while (ring_count(&file->holes) > 0) {
         const struct sim_write *hole = ring_at(&file->holes, 0);
-        uint64_t end =
-            hole->offset + hole->len < file->size ? hole->offset + hole->len : file->size;
+        uint64_t end = MIN(hole->offset + hole->len, file->size);
 
         if (hole->offset < end) {
             memset(file->at + hole->offset, 0, end - hole->offset);

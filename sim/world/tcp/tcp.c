@@ -4,6 +4,7 @@
  * is then due again at the next retransmission; later segments wait behind it. Acknowledgements are
  * never lost. tests/programs/network.py compares these rules with Linux. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/world.h"
 
 #define SECOND_US 1000000ull
@@ -18,12 +19,12 @@
 
 static uint64_t tcp_earlier(uint64_t one, uint64_t other)
 {
-    return one < other ? one : other;
+    return MIN(one, other);
 }
 
 static uint64_t tcp_later(uint64_t one, uint64_t other)
 {
-    return one > other ? one : other;
+    return MAX(one, other);
 }
 
 /* Linux turns a number of retries into the time that they take with the smallest timeout.

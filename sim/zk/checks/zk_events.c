@@ -6,6 +6,7 @@
  *
  * The list is that of the model's node versions. Version i has the changes 2i, of the node itself,
  * and 2i + 1, of its parent's children. Source: tree/README.md, "Triggers and watches". */
+#include "base/minmax.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_watches.h"
 
@@ -187,7 +188,7 @@ static void pass_to(struct zk_run *zk, const struct zk_client *client, uint32_t 
             pass_change(zk, client, &change, until);
         }
     }
-    watcher->next_change = end > watcher->next_change ? end : watcher->next_change;
+    watcher->next_change = MAX(end, watcher->next_change);
 }
 
 /* The next server may be behind the events that the client has received, but not behind a reply.

@@ -5,6 +5,7 @@
  *
  * Exempt: runs with a Byzantine process, which can forge a lineage. A server may keep its files if
  * it cannot prove that the leader's tree contains its history. */
+#include "base/minmax.h"
 #include "protocol/store/store_mark.h"
 #include "protocol/store/store_note.h"
 #include "sim/zk/checks/zk_checks.h"
@@ -124,7 +125,7 @@ static void kept_on_recovered(struct zk_run *zk, uint32_t process, int64_t zxid)
     if (kept->standalone) {
         kept->committed_zxid = zxid;
     } else if (marked) {
-        kept->committed_zxid = mark.committed < zxid ? mark.committed : zxid;
+        kept->committed_zxid = MIN(mark.committed, zxid);
     } else {
         kept->committed_zxid = 0;
     }
@@ -176,8 +177,7 @@ static void on_trace(struct zk_run *zk, uint32_t process, const struct effect *e
     if (effect->id == TRACE_SERVING) {
         kept->standalone = server->role == ROLE_STANDALONE;
     } else if (effect->id == TRACE_RETIRED && server->serving) {
-        kept->committed_zxid =
-            server->applied < server->durable ? server->applied : server->durable;
+        kept->committed_zxid = MIN(server->applied, server->durable);
     } else if (effect->id == TRACE_RECOVERED && !server->syncing) {
         kept_on_recovered(zk, process, zxid);
     } else if (effect->id == TRACE_TRUNCATED && zxid < kept->committed_zxid) {

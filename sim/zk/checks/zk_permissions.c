@@ -7,6 +7,7 @@
  *
  * Exempt: runs without the model (zk_is_modelled), and znodes below /zookeeper. If the servers have
  * SASL users, every success. */
+#include "base/minmax.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/zk_multi.h"
 
@@ -218,7 +219,7 @@ static enum zk_grant list_validity(const struct zk_run *zk, const struct zk_ask 
     while (acl_next(&list, &entry)) {
         enum zk_grant validity = entry_validity(zk, op, &entry);
 
-        worst = validity < worst ? validity : worst;
+        worst = MIN(validity, worst);
     }
     return worst;
 }

@@ -4,6 +4,7 @@
  * Exempt: a path that the scenario also writes directly, operations with an unknown outcome, and a
  * server that lags at the end. Also a holder whose session has ended outside the conditions of
  * leases. */
+#include "base/minmax.h"
 #include "protocol/recipes/recipe_ask.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
@@ -435,8 +436,8 @@ static void check_counter(struct zk_run *zk, const struct tree *tree, struct spa
             low += op->by;
             high += op->by;
         } else if (is_open_fate(op)) {
-            low += op->by < 0 ? op->by : 0;
-            high += op->by > 0 ? op->by : 0;
+            low += MIN(op->by, 0);
+            high += MAX(op->by, 0);
         }
     }
     if (node != NULL && node->data_len > 0 && text_parse_i64(node_data(node), &is) != ERR_OK) {

@@ -3,6 +3,7 @@
 #include "sim/zk/checks/zk_replay.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/world/door.h"
 #include "sim/world/external.h"
 #include "sim/world/misuse.h"
@@ -118,7 +119,7 @@ static struct span describe(const struct replay_conn *conn, struct span bytes, b
 
 static void quote(struct text *text, struct span whole, size_t from)
 {
-    size_t len = whole.len - from < QUOTE_BYTES ? whole.len - from : QUOTE_BYTES;
+    size_t len = MIN(whole.len - from, QUOTE_BYTES);
 
     text_str(text, from > 0 ? "\"... " : "\"");
     if (len > 0) {

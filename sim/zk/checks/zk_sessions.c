@@ -8,6 +8,7 @@
  *
  * Exempt: Byzantine clients. For the rules without faults, a timeout, syncLimit and two ticks after
  * a fault on the path of the heartbeats, and a client whose own timer is late. */
+#include "base/minmax.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/checks/zk_identity.h"
 #include "sim/zk/report/zk_probes.h"
@@ -84,7 +85,7 @@ static void check_late(struct zk_run *zk, uint32_t leader, const struct zk_sessi
     }
     most_us += most_us / 8u; /* clocks may be 10 % off */
     for (uint32_t p = 0; p < zk->server_count; p++) {
-        since_us = zk->servers[p].serving_us > since_us ? zk->servers[p].serving_us : since_us;
+        since_us = MAX(zk->servers[p].serving_us, since_us);
     }
     if (client->timeout_ms != 0 && now_us > since_us + most_us &&
         zk_is_well_for(zk, zk_heartbeats_well_us(zk, session, leader), most_us) &&

@@ -2,6 +2,7 @@
  *
  * Exempt: two seconds after a change of its role, or after a fault between the server and a
  * quorum. */
+#include "base/minmax.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/tree.h"
 
@@ -68,7 +69,7 @@ static void on_logged(struct zk_run *zk, uint32_t process, const struct effect *
     const struct zk_server *server = &zk->servers[process];
     struct snapshots_server *log = snapshots_server_of(zk, process);
     uint64_t now_us = sim_now(zk->run->sim);
-    int64_t before = log->snap_from > server->durable ? log->snap_from : server->durable;
+    int64_t before = MAX(log->snap_from, server->durable);
 
     if (zxid <= before) {
         return;

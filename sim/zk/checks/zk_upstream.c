@@ -6,6 +6,7 @@
  * syncLimit, and serves again when the data is fresh. The ledger has the true age of that data.
  *
  * Exempt: runs with a Byzantine process or a dropped packet, and unmodified servers. */
+#include "base/minmax.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/faults.h"
 #include "sim/zk/checks/zk_checks.h"
@@ -30,7 +31,7 @@ static struct upstream_server *upstream_of(const struct zk_run *zk, uint32_t pro
 
 static uint64_t later(uint64_t one, uint64_t other)
 {
-    return one > other ? one : other;
+    return MAX(one, other);
 }
 
 static void fail(struct zk_run *zk, enum zk_check check, uint32_t process, const char *what)

@@ -1,6 +1,7 @@
 /* zk_codec_quorum.c - records of the quorum port. After SNAP the raw snapshot is one record,
  * SNAPSHOT, which ends with its mark. (If a node contains the mark, the record ends too early, and
  * the rest is one unknown record. This affects only names in the trace, not the delivery.) */
+#include "base/minmax.h"
 #include "protocol/store/history.h"
 #include "protocol/wire/wire_quorum.h"
 #include "sim/zk/codec/zk_words.h"
@@ -163,7 +164,7 @@ size_t zk_cut_quorum_auth(struct span input, struct sim_record *record)
     }
     status = (int32_t)peek_u32(input.at + 8);
     len = (int32_t)peek_u32(input.at + 12);
-    len = len < 0 ? 0 : len; /* a null token */
+    len = MAX(len, 0); /* a null token */
     if ((size_t)len > input.len - header) {
         return 0;
     }

@@ -3,13 +3,14 @@
  * The path leads from the client over its server, and perhaps an observer master, to the leader and
  * to one quorum. A fault anywhere else excuses nothing: that is what an ensemble is for. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "sim/runner/builtin.h"
 #include "sim/world/faults.h"
 #include "sim/zk/facts/zk_facts.h"
 
 static uint64_t later(uint64_t one, uint64_t other)
 {
-    return one > other ? one : other;
+    return MAX(one, other);
 }
 
 bool zk_is_well_for(const struct zk_run *zk, uint64_t well_us, uint64_t span_us)

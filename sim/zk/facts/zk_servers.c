@@ -1,5 +1,6 @@
 /* zk_servers.c - the roles, votes, epochs and disks of servers. */
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/reason.h"
 #include "sim/zk/facts/zk_facts.h"
 #include "sim/zk/report/zk_probes.h"
@@ -371,7 +372,7 @@ static void record_serving(struct zk_run *zk, uint32_t process, int64_t epoch, i
     if (server->role == ROLE_OBSERVING && server->synced) {
         int64_t led = zk->servers[server->synced_by].current;
 
-        server->serves_epoch = led > epoch ? led : epoch; /* it may not store an epoch itself */
+        server->serves_epoch = MAX(led, epoch); /* it may not store an epoch itself */
     }
     server->applied = zxid;
     set_lane(zk, process);

@@ -1,4 +1,5 @@
 #include "base/array.h"
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
@@ -212,8 +213,7 @@ static void put_line(struct fuzz *fuzz, uint32_t kind, uint64_t faulty)
         fuzz_print(fuzz, " to s#", to);
     }
     if (fuzz_one_in(fuzz, rare ? 4 : 2)) {
-        fuzz_print(fuzz, " from #ms until #ms", from_ms,
-                   until_ms < fuzz->faults_ms ? until_ms : fuzz->faults_ms);
+        fuzz_print(fuzz, " from #ms until #ms", from_ms, MIN(until_ms, fuzz->faults_ms));
     } else {
         fuzz_print(fuzz, " until #ms", fuzz->faults_ms);
     }
@@ -306,7 +306,7 @@ void fuzz_choose_faulty(struct fuzz *fuzz)
     uint32_t count = fuzz_has(fuzz, BIT(TWO_FAULTY)) ? 2 : 1;
 
     count = ask->faulty != 0 ? ask->faulty : count;
-    fuzz->voters = fuzz->voters < 3 ? 3 : fuzz->voters;
+    fuzz->voters = MAX(fuzz->voters, 3);
     if (ask->servers == 0 && (count > 1 || kind_set_has(fuzz->drawn, KIND_TWO_FAULTY))) {
         fuzz->voters = 5;
     }

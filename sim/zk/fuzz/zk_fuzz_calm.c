@@ -1,4 +1,5 @@
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 /* - calm worlds. With many faults the checks can expect little: there may be no leader for a
@@ -372,9 +373,7 @@ static const struct theme *draw_theme(struct fuzz *fuzz)
     for (turn = fuzz_below(fuzz, all); turn >= weight_of(theme, asked); theme++) {
         turn -= weight_of(theme, asked);
     }
-    fuzz->voters = fuzz->voters < theme->least  ? theme->least
-                   : fuzz->voters > theme->most ? theme->most
-                                                : fuzz->voters;
+    fuzz->voters = fuzz->voters < theme->least ? theme->least : MIN(fuzz->voters, theme->most);
     return theme;
 }
 

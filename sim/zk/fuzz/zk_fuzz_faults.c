@@ -2,6 +2,7 @@
 #include "sim/zk/fuzz/zk_fuzz_forms.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 
 /* Events at which to interrupt: records, trace events and files of each phase. */
 static const char *const moments[] = {
@@ -122,7 +123,7 @@ static void put_deposed(struct fuzz *fuzz, uint64_t at_ms)
     uint64_t most_ms = fuzz->faults_ms + 5000 - at_ms - wait_ms;
 
     client = fuzz->reader != 0 ? fuzz->reader : client;
-    cut_ms = cut_ms < most_ms ? cut_ms : most_ms;
+    cut_ms = MIN(cut_ms, most_ms);
     fuzz_print(fuzz, "at #ms c# move leader\nat +#ms cut leader <-> {followers", at_ms, client,
                wait_ms);
     for (uint64_t other = 1; other <= fuzz->clients; other++) {
@@ -146,7 +147,7 @@ static void put_stranded(struct fuzz *fuzz, uint64_t at_ms)
 {
     uint64_t server = fuzz_between(fuzz, 1, fuzz_servers(fuzz));
     uint64_t most_ms = fuzz->faults_ms + 4000 - at_ms;
-    uint64_t cut_ms = fuzz_between(fuzz, 1000, most_ms < 12000 ? most_ms : 12000);
+    uint64_t cut_ms = fuzz_between(fuzz, 1000, MIN(most_ms, 12000));
     uint64_t first_ms = fuzz_one_in(fuzz, 3) ? fuzz_between(fuzz, 20, cut_ms / 2) : 0;
     const char *others = fuzz_one_in(fuzz, 2) ? "leader" : "{leader, followers}";
 

@@ -3,6 +3,7 @@
  *
  * A disk that ignores fsync loses the newest data. A restored backup is older, perhaps from an
  * earlier epoch, and may contain transactions that were truncated later. A wiped disk is empty. */
+#include "base/minmax.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #define BACKUP "converged {leader, follower 1, s#}\n          backup s#\n"
@@ -40,8 +41,8 @@ void fuzz_put_loss(struct fuzz *fuzz, uint32_t kind, uint64_t at_ms)
     const uint64_t after_ms = at_ms + fuzz_spread(fuzz, 1, kind == KIND_SYNC_LIES ? 500 : 4000);
 
     if (kind == KIND_OLD_DISK) {
-        fuzz_print(fuzz, "at #ms\nwhen      " BACKUP,
-                   fuzz_between(fuzz, 1000, at_ms > 1000 ? at_ms : 1000), server, server);
+        fuzz_print(fuzz, "at #ms\nwhen      " BACKUP, fuzz_between(fuzz, 1000, MAX(at_ms, 1000)),
+                   server, server);
     } else {
         fuzz_print(fuzz, kind == KIND_SYNC_LIES ? "at #ms lie-fsync s#\n" : "at #ms\n", at_ms,
                    server);

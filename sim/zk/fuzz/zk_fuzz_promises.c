@@ -2,6 +2,7 @@
  * requests, sessions, read-only mode and membership. The deadlines are far below the timeouts that
  * would otherwise hide a bug. */
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 /* Often the last one, which is an observer if there are any. */
@@ -153,7 +154,7 @@ void fuzz_write_sessions(struct fuzz *fuzz)
                                               : "at [2300..2600]ms crash leader for [1..300]ms\n");
     }
     fuzz_print(fuzz, "at #ms ", fuzz_between(fuzz, 2300, 3500) + (changes_leader ? 3000 : 0));
-    timeout_ms = timeout_ms < SESSION_MAX_MS ? timeout_ms : SESSION_MAX_MS;
+    timeout_ms = MIN(timeout_ms, SESSION_MAX_MS);
     (stays_local ? put_local_absence : put_absence)(fuzz, timeout_ms);
     for (uint64_t i = 2; i <= fuzz->clients && fuzz->exact; i++) {
         fuzz_add(fuzz, WORLD_EXPECTATIONS, "never     expect session c# expired\n", i);

@@ -2,6 +2,7 @@
  *
  * In other worlds most clients write. A write that gets no reply makes its client leave in time
  * anyway, so those worlds hardly test the check `client-notified`. */
+#include "base/minmax.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #define TIMEOUT_MIN_MS 1000u
@@ -61,7 +62,7 @@ void fuzz_write_stranded(struct fuzz *fuzz)
     uint64_t timeout_ms = fuzz->tick_ms * fuzz_between(fuzz, 2, 10);
     bool confirms = !fuzz_one_in(fuzz, 3);
 
-    timeout_ms = timeout_ms < TIMEOUT_MIN_MS ? TIMEOUT_MIN_MS : timeout_ms;
+    timeout_ms = MAX(timeout_ms, TIMEOUT_MIN_MS);
     fuzz->observers = fuzz->voters > 1 && fuzz_one_in(fuzz, 3) ? 1 : 0;
     fuzz_add_options(fuzz, " sync=#", fuzz_between(fuzz, 5, 25));
     fuzz_set(fuzz,
@@ -109,7 +110,7 @@ void fuzz_write_holder(struct fuzz *fuzz)
 {
     uint64_t timeout_ms;
 
-    fuzz->tick_ms = fuzz->tick_ms < 500 ? 500 : fuzz->tick_ms;
+    fuzz->tick_ms = MAX(fuzz->tick_ms, 500);
     timeout_ms = fuzz->tick_ms * fuzz_between(fuzz, 4, 8);
     fuzz_set(fuzz, "terrarium.sendQueueBytes=[16..65536]");
     fuzz_print(fuzz, "client    c1 timeout=#ms", timeout_ms);

@@ -7,6 +7,7 @@
  * then three of epoch 2. All servers must agree on where epoch 2 branches off from epoch 1; a line
  * that differs is refused, since an epoch has one leader, which began with one history. */
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "protocol/store/store_log.h"
 #include "sim/zk/zk_guest.h"
@@ -368,7 +369,7 @@ static enum err write_disk(struct zk_run *zk, uint32_t process, const struct gue
         }
         past.last = past.base;
         zk->judge.base = past.base;
-        past.snapshot = past.snapshot > past.base ? past.snapshot : past.base;
+        past.snapshot = MAX(past.snapshot, past.base);
         tree_set_zxid(past.tree, past.base);
     }
     tree_result_init(&past.result, mem);

@@ -1,6 +1,7 @@
 #include "sim/zk/language/zk_stored.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "protocol/store/snapshot_reader.h"
 #include "sim/zk/zk_guest.h"
 
@@ -55,7 +56,7 @@ static bool stored_in_gzip(struct mem *mem, struct span packed, struct span text
                len == STORED_PIECE_BYTES;
         end = kept + len;
         found = stored_in(span_make(buffer, end), text);
-        kept = end < text.len ? end : text.len; /* the text may span two pieces */
+        kept = MIN(end, text.len); /* the text may span two pieces */
         memmove(buffer, buffer + end - kept, kept);
     }
     gunzip_drop(gunzip);

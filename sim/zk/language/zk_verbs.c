@@ -1,6 +1,7 @@
 /* zk_verbs.c - verbs of clients. Each is one request to the client process. */
 #include "sim/zk/language/zk_verbs.h"
 #include "base/array.h"
+#include "base/minmax.h"
 #include "protocol/client/client_ask.h"
 #include "sim/zk/checks/zk_replay.h"
 #include "sim/zk/facts/zk_facts.h"
@@ -96,7 +97,7 @@ static struct span data_of(struct guest_run *run, const struct guest_value *text
         if (buffer->len >= piece.len && bytes_reserve(buffer, left)) { /* double it each time */
             piece = bytes_span(buffer);
         }
-        bytes_raw(buffer, piece.at, piece.len < left ? piece.len : left);
+        bytes_raw(buffer, piece.at, MIN(piece.len, left));
     }
     return bytes_span(buffer);
 }

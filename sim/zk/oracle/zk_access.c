@@ -1,5 +1,6 @@
 #include "sim/zk/oracle/zk_access.h"
 
+#include "base/minmax.h"
 #include "sim/zk/oracle/zk_parts.h"
 
 void zk_access_init(struct zk_access *access, struct mem *mem)
@@ -80,7 +81,7 @@ enum zk_grant zk_access_grant(const struct zk_access *access, uint64_t acl, uint
         enum zk_grant grant =
             ((uint32_t)entry.perms & perms) == 0 ? ZK_DENIED : entry_grant(access, &entry, users);
 
-        best = grant > best ? grant : best;
+        best = MAX(grant, best);
     }
     return best;
 }

@@ -1,6 +1,7 @@
 #include "sim/zk/oracle/zk_check.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "protocol/store/history.h"
 #include "protocol/trace.h"
 #include "sim/zk/oracle/zk_check_in.h"
@@ -196,7 +197,7 @@ static int64_t known_before(const struct zk_check *check, const struct check_ope
 {
     int64_t known = order_known(&check->told, operation->invoke_us, limit);
 
-    return known < 0 ? 0 : known;
+    return MAX(known, 0);
 }
 
 /* ---- transactions ---- */
@@ -336,7 +337,7 @@ static void check_session(struct zk_check *check, const struct check_operation *
         text_str(&text, ", after a later request of the same session");
         check_found(check, ZK_PROMISE_SESSION, operation->call.line, &text);
     }
-    session->seen = operation->zxid > session->seen ? operation->zxid : session->seen;
+    session->seen = MAX(operation->zxid, session->seen);
 }
 
 /* The minimum zxid of the state in this response. If replies may carry an older zxid than their
@@ -349,8 +350,7 @@ static int64_t shown_from(struct zk_check *check, const struct check_operation *
     if (session == NULL || zk_oracle_is_write(operation->call.op)) {
         return operation->zxid;
     }
-    session->min_read_zxid =
-        session->seen > session->min_read_zxid ? session->seen : session->min_read_zxid;
+    session->min_read_zxid = MAX(session->seen, session->min_read_zxid);
     if (operation->call.op == OP_SYNC && operation->code == ZK_OK &&
         operation->call.floor > session->min_read_zxid) {
         session->min_read_zxid = operation->call.floor;

@@ -6,6 +6,7 @@
  * that it may have changed is unknown ("doubtful") from then on. The same applies to ephemerals
  * whose session may have expired. */
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "sim/zk/oracle/zk_check_in.h"
 
 /* The transaction of a write that was applied or rejected at `zxid`. */
@@ -165,7 +166,7 @@ void check_infer(struct zk_check *check)
         if (session == NULL || !check_is_settled(operation) || operation->zxid <= 0) {
             continue;
         }
-        session->last = operation->zxid > session->last ? operation->zxid : session->last;
+        session->last = MAX(operation->zxid, session->last);
         session->ends =
             session->ends || (operation->call.op == OP_CLOSE_SESSION && operation->code == ZK_OK);
         if (zk_oracle_is_write(operation->call.op) && zk_oracle_is_judged(operation->code) &&

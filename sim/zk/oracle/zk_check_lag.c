@@ -7,6 +7,7 @@
  *
  * Source: Apache CommitProcessor.needCommit, and LeaderZooKeeperServer.setupRequestProcessors,
  * which turns matchSyncs off. */
+#include "base/minmax.h"
 #include "protocol/store/history.h"
 #include "sim/zk/oracle/zk_check_in.h"
 
@@ -54,7 +55,7 @@ void check_allow_lag(struct zk_check *check, struct check_operation *operation, 
         int64_t applied = order_known(shown, operation->invoke_us, INT64_MAX);
 
         if (applied < call->floor) {
-            call->floor = applied < 0 ? 0 : applied;
+            call->floor = MAX(applied, 0);
         }
     }
 }

@@ -1,6 +1,7 @@
 /* zk_oracle_answers.c - compares responses with the model at the zxid of the reply. */
 #include "sim/zk/oracle/zk_oracle_in.h"
 
+#include "base/minmax.h"
 #include "protocol/store/history.h"
 
 #include <inttypes.h>
@@ -366,5 +367,5 @@ void zk_oracle_answer(struct zk_oracle *oracle, const struct zk_call *call, int6
     if (zxid_counter(zxid) == 0 && zxid > oracle->zxid) {
         zxid = oracle->zxid;
     }
-    oracle->told = zxid > oracle->told ? zxid : oracle->told;
+    oracle->told = MAX(zxid, oracle->told);
 }

@@ -5,6 +5,7 @@
 #include "sim/zk/programs/zk_programs_in.h"
 
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "protocol/wire/wire_quorum.h"
 #include "protocol/wire/wire_vote.h"
 #include "sim/runner/builtin.h"
@@ -361,7 +362,7 @@ static void receives_from_leader(struct zk_run *zk, const struct sim_event *even
     if (is(event, "LEADERINFO")) {
         server->epoch = field(event, "epoch");
     } else if (is(event, "DIFF")) { /* its zxid is where the leader's log ends */
-        server->sync_end = server->sync_end < zxid ? server->sync_end : zxid;
+        server->sync_end = MIN(server->sync_end, zxid);
     } else if (is(event, "TRUNC") || is(event, "SNAP")) {
         server->sync_end = zxid;
     } else if (is(event, "NEWLEADER")) {
@@ -370,7 +371,7 @@ static void receives_from_leader(struct zk_run *zk, const struct sim_event *even
         serve(zk, process, server->sync_end);
     } else if (strncmp(event->record->name, "COMMIT", 6) == 0 ||
                strncmp(event->record->name, "INFORM", 6) == 0) {
-        server->sync_end = zxid > server->sync_end ? zxid : server->sync_end;
+        server->sync_end = MAX(zxid, server->sync_end);
         if (zk->servers[process].serving) {
             zk_shadow_move(zk, process, zxid, true);
         }

@@ -2,6 +2,7 @@
 #include "sim/zk/programs/zk_programs_in.h"
 
 #include "base/codec/sums.h"
+#include "base/minmax.h"
 #include "protocol/store/store_log.h"
 #include "protocol/wire/wire_jute.h"
 
@@ -13,12 +14,12 @@ struct findings {
 
 static void raise_to(int64_t *value, int64_t least)
 {
-    *value = least > *value ? least : *value;
+    *value = MAX(least, *value);
 }
 
 static void lower_to(int64_t *value, int64_t most)
 {
-    *value = most < *value ? most : *value;
+    *value = MIN(most, *value);
 }
 
 /* The transaction in the record at `at`; empty if there is no whole and valid one. */
@@ -122,7 +123,7 @@ static struct findings scan(struct zk_run *zk, uint32_t process)
         struct span suffix;
         uint64_t number;
 
-        synced = synced < file.bytes.len ? synced : file.bytes.len;
+        synced = MIN(synced, file.bytes.len);
         if (number_in(file.name, "log.", &number, &suffix) && suffix.len == 0) {
             scan_log(zk, process, number, file.bytes, synced, &found);
         } else if (number_in(file.name, "snapshot.", &number, &suffix) &&

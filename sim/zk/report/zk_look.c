@@ -1,5 +1,6 @@
 /* zk_look.c - shows the state of servers and clients to a user who steps through a run. */
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "protocol/connections/connections.h"
 #include "sim/zk/report/zk_report.h"
 #include "sim/zk/zk_tables.h"
@@ -47,7 +48,7 @@ static void put_more(struct look *look, const char *group, uint64_t count, const
 
 void zk_text_data(struct text *text, struct txn_data data)
 {
-    size_t len = data.span.len < LOOK_DATA_MAX ? data.span.len : LOOK_DATA_MAX;
+    size_t len = MIN(data.span.len, LOOK_DATA_MAX);
 
     if (data.is_null) {
         return;
