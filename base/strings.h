@@ -3,6 +3,7 @@
 #define BASE_STRINGS_H
 
 #include "base/text.h"
+#include "base/bytes.h"
 
 /* A text is its own prefix and suffix. */
 static inline bool span_has_prefix(struct span text, const char *prefix)
@@ -75,6 +76,12 @@ static inline struct decimal decimal_i64(int64_t value)
     text_init(&text, decimal.at, sizeof(decimal.at));
     text_i64(&text, value);
     return decimal;
+}
+
+/* Append a C string, without its terminator. */
+static inline void bytes_str(struct bytes *bytes, const char *string)
+{
+    bytes_raw(bytes, string, strlen(string));
 }
 
 #endif

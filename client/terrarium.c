@@ -2,6 +2,7 @@
 
 #include "base/ensure.h"
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "client/terrarium_state.h"
 #include "live/kerberos/kerberos.h"
 #include "protocol/recipes/recipes.h"
@@ -55,8 +56,8 @@ static const char *open_process(struct terrarium *client, const char *hosts,
              "timeout=%d order=%s reopen=%s readonly=%s queue=%d connect=", options->timeout_ms,
              options->fixed_order ? "fixed" : "shuffle", options->reopen ? "yes" : "no",
              options->read_only ? "yes" : "no", options->queue_max + 16);
-    bytes_raw(&config, words, strlen(words));
-    bytes_raw(&config, hosts, strlen(hosts));
+    bytes_str(&config, words);
+    bytes_str(&config, hosts);
     if (problem == NULL && config.failed) {
         problem = "out of memory";
     }

@@ -1,6 +1,7 @@
 #include "tree/quota.h"
 
 #include "base/ensure.h"
+#include "base/strings.h"
 #include "base/text.h"
 #include "tree/path.h"
 #include "tree/state.h"
@@ -178,7 +179,7 @@ static struct node *quota_node(const struct tree *tree, struct span path, const 
     bytes_raw(scratch, PATH_QUOTA, sizeof(PATH_QUOTA) - 1);
     bytes_raw(scratch, path.at, path.len);
     bytes_u8(scratch, '/');
-    bytes_raw(scratch, name, strlen(name));
+    bytes_str(scratch, name);
     return scratch->failed ? NULL : tree_find_mutable(tree, bytes_span(scratch));
 }
 

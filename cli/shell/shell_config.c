@@ -1,3 +1,4 @@
+#include "base/strings.h"
 #include "cli/cli.h"
 #include "cli/shell/shell.h"
 
@@ -42,7 +43,7 @@ static void config_print_clients(struct shell *shell, struct span text)
         if (properties.key.len < 7 || memcmp(properties.key.at, "server.", 7) != 0) {
             continue;
         }
-        bytes_raw(&hosts, comma, strlen(comma));
+        bytes_str(&hosts, comma);
         comma = ",";
         client = value.len == 0 ? NULL : memchr(value.at, ';', value.len);
         if (client != NULL) {

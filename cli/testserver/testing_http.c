@@ -1,4 +1,5 @@
 #include "base/encoding.h"
+#include "base/strings.h"
 #include "cli/testserver/testing_line.h"
 #include "live/http.h"
 
@@ -152,7 +153,7 @@ static enum MHD_Result back(struct testing_http *http, struct MHD_Connection *co
     testing_back(http->testing, copy->image);
     bytes_clear(&http->testing->story);
     bytes_raw(&http->testing->story, "back to ", 8);
-    bytes_raw(&http->testing->story, name, strlen(name));
+    bytes_str(&http->testing->story, name);
     bytes_u8(&http->testing->story, '\n');
     return answer(connection, MHD_HTTP_OK, span_text("done\n"));
 }

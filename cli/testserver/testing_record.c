@@ -1,6 +1,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "cli/testserver/testing.h"
 #include "command/command.h"
 #include "protocol/wire/wire_client.h"
@@ -44,7 +45,7 @@ struct testing_record {
 
 static void put(struct bytes *out, const char *words)
 {
-    bytes_raw(out, words, strlen(words));
+    bytes_str(out, words);
 }
 
 static void put_number(struct bytes *out, const char *before, uint64_t number, const char *after)

@@ -1,3 +1,4 @@
+#include "base/strings.h"
 #include "cli/testserver/testing_line.h"
 #include "command/command.h"
 #include "command/files.h"
@@ -13,7 +14,7 @@
 
 static void put(struct bytes *out, const char *words)
 {
-    bytes_raw(out, words, strlen(words));
+    bytes_str(out, words);
 }
 
 /* ---- the lines that set up the world ---- */

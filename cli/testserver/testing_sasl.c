@@ -1,4 +1,5 @@
 /* testing_sasl.c - turns --user and --jaas into options of the scenario's cluster line. */
+#include "base/strings.h"
 #include "cli/testserver/testing.h"
 #include "command/command.h"
 #include "command/files.h"
@@ -49,7 +50,7 @@ static bool put_jaas(const char *path, struct bytes *out)
     }
     fits = file.len <= JAAS_BYTES_MAX;
     if (fits) {
-        bytes_raw(out, " jaas=\"", strlen(" jaas=\""));
+        bytes_str(out, " jaas=\"");
         put_escaped(out, span_make(file.at, file.len));
         bytes_u8(out, '"');
     } else {
@@ -67,7 +68,7 @@ bool testing_sasl_write(const struct testing_sasl *sasl, struct bytes *out)
         struct zk_sasl_user user;
 
         (void)zk_sasl_user_read(span_text(sasl->users[i]), &user);
-        bytes_raw(out, before, strlen(before));
+        bytes_str(out, before);
         put_escaped(out, user.name);
         bytes_u8(out, ':');
         put_escaped(out, user.password);

@@ -1,3 +1,4 @@
+#include "base/strings.h"
 #include "cli/testserver/testing.h"
 #include "protocol/lines/zk_acl_text.h"
 #include "protocol/wire/wire_client.h"
@@ -9,7 +10,7 @@
 
 static void put(struct bytes *out, const char *words)
 {
-    bytes_raw(out, words, strlen(words));
+    bytes_str(out, words);
 }
 
 static void put_quoted(struct bytes *out, struct span bytes)

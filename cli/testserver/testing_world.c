@@ -1,4 +1,5 @@
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "cli/testserver/testing.h"
 #include "command/command.h"
 #include "command/files.h"
@@ -72,7 +73,7 @@ static enum sim_verdict tap(void *context, struct sim *sim, const struct sim_eve
 
 static void put(struct bytes *out, const char *words)
 {
-    bytes_raw(out, words, strlen(words));
+    bytes_str(out, words);
 }
 
 static int64_t wall_ms(void)

@@ -2,6 +2,7 @@
  * (protocol/admin/admin.h, "commands that take a while"). */
 #define _GNU_SOURCE
 #include "base/json.h"
+#include "base/strings.h"
 #include "live/http/http_state.h"
 
 #include <errno.h>
@@ -77,8 +78,8 @@ static void call_ask(struct http_call *call, struct span what)
 static void ask_add(struct bytes *ask, const char *key, const char *value)
 {
     if (value != NULL && strchr(value, '\n') == NULL) {
-        bytes_raw(ask, key, strlen(key));
-        bytes_raw(ask, value, strlen(value));
+        bytes_str(ask, key);
+        bytes_str(ask, value);
         bytes_u8(ask, '\n');
     }
 }

@@ -1,5 +1,6 @@
 /* client_credentials.c - the record that carries a login to the client: in an ask as it is, and in
  * the configuration in hexadecimal. */
+#include "base/strings.h"
 #include "protocol/client/client_state.h"
 
 #define LOGIN_TEXTS 6u
@@ -38,7 +39,7 @@ static void login_put(struct bytes *out, const struct client_login *login, bool 
 
 void client_login_word(struct bytes *config, const struct client_login *login)
 {
-    bytes_raw(config, "login=", strlen("login="));
+    bytes_str(config, "login=");
     login_put(config, login, true);
     bytes_u8(config, ' ');
 }

@@ -120,7 +120,7 @@ static void files_print_guest(const struct member *guest, struct bytes *out)
             bytes_u8(out, *rest.at);
             rest = span_make(rest.at + 1, rest.len - 1);
         }
-        bytes_raw(out, ":observer", strlen(":observer"));
+        bytes_str(out, ":observer");
         rest = span_make(rest.at + sizeof(voter) - 1, rest.len - (sizeof(voter) - 1));
     }
     bytes_raw(out, rest.at, rest.len);
@@ -232,7 +232,7 @@ void members_rewrite_config(struct span text, struct span dynamic, const struct 
     if (files_has_continuation(bytes_span(out))) {
         bytes_u8(out, '\n');
     }
-    bytes_raw(out, "dynamicConfigFile=", strlen("dynamicConfigFile="));
+    bytes_str(out, "dynamicConfigFile=");
     bytes_raw(out, dynamic.at, dynamic.len);
     bytes_u8(out, '\n');
     properties_drop(&properties);

@@ -2,6 +2,7 @@
 
 #include "base/bits.h"
 #include "base/ensure.h"
+#include "base/strings.h"
 
 void membership_drop(struct membership *membership)
 {
@@ -121,7 +122,7 @@ static void print_number(struct bytes *out, int64_t value)
 
 static void print_key(struct bytes *out, const char *prefix, int64_t id)
 {
-    bytes_raw(out, prefix, strlen(prefix));
+    bytes_str(out, prefix);
     print_number(out, id);
     bytes_u8(out, '=');
 }

@@ -4,6 +4,7 @@
  * Source: Apache AuditHelper, AuditEvent, DataTree.deleteNodes. */
 #include "protocol/connections/connections_internal.h"
 
+#include "base/strings.h"
 #include "base/text.h"
 #include "protocol/trace.h"
 #include "protocol/wire/wire_client.h"
@@ -14,7 +15,7 @@
 
 static void audit_put(struct bytes *out, const char *text)
 {
-    bytes_raw(out, text, strlen(text));
+    bytes_str(out, text);
 }
 
 /* Escape control bytes: a client chooses the path, and could otherwise forge lines and fields. */

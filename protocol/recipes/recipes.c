@@ -3,6 +3,7 @@
 #include "base/digest.h"
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/strings.h"
 #include "protocol/recipes/recipe.h"
 
 static void *recipes_make(struct mem *mem, struct span config)
@@ -86,7 +87,7 @@ struct span recipe_below(struct recipe *recipe, const char *directory, struct sp
     bytes_raw(path, recipe->path.at, recipe->path.len);
     if (directory != NULL) {
         bytes_u8(path, '/');
-        bytes_raw(path, directory, strlen(directory));
+        bytes_str(path, directory);
     }
     if (name.len > 0) {
         bytes_u8(path, '/');

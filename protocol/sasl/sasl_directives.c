@@ -1,5 +1,6 @@
 #include "protocol/sasl/sasl_directives.h"
 
+#include "base/strings.h"
 #include "base/text.h"
 
 struct cursor {
@@ -114,7 +115,7 @@ void directives_put_word(struct bytes *out, const char *name, struct span value)
     if (out->len > 0) {
         bytes_u8(out, ',');
     }
-    bytes_raw(out, name, strlen(name));
+    bytes_str(out, name);
     bytes_u8(out, '=');
     bytes_raw(out, value.at, value.len);
 }

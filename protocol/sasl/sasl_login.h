@@ -2,6 +2,7 @@
 #ifndef PROTOCOL_SASL_SASL_LOGIN_H
 #define PROTOCOL_SASL_SASL_LOGIN_H
 
+#include "base/strings.h"
 #include "protocol/sasl/sasl.h"
 
 #define SASL_NONCE_LEN 40u /* characters, as in Java */
@@ -36,7 +37,7 @@ static inline enum sasl_status sasl_fail(struct sasl_login *login, enum sasl_fai
                                          const char *detail)
 {
     login->failure = failure;
-    bytes_raw(&login->detail, detail, strlen(detail));
+    bytes_str(&login->detail, detail);
     return SASL_FAILED;
 }
 

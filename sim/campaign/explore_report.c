@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "command/json.h"
 #include "sim/campaign/closing.h"
 #include "sim/campaign/explore_report.h"
@@ -181,7 +182,7 @@ static void decide(const struct explore_search *search, const struct explore_tal
 /* A line break would end the comment, and the rest would become a scenario line. */
 static void put_comment(struct bytes *out, const char *before, const char *words)
 {
-    bytes_raw(out, before, strlen(before));
+    bytes_str(out, before);
     for (; *words != 0; words++) {
         bytes_u8(out, (unsigned char)*words < ' ' ? '?' : (uint8_t)*words);
     }

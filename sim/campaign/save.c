@@ -1,6 +1,7 @@
 #include "sim/campaign/world.h"
 
 #include "base/mem.h"
+#include "base/strings.h"
 #include "command/files.h"
 #include "sim/campaign/save.h"
 #include "sim/campaign/shrink_watch.h"
@@ -56,7 +57,7 @@ static void put_comments(const struct world_options *ask, const char *world,
         snprintf(how, sizeof(how), "# A whole random world: %s %llu\n",
                  ask->seeded ? "its `fuzz` line selects the seed" : "run it with --seed",
                  (unsigned long long)ask->seed);
-        bytes_raw(out, how, strlen(how));
+        bytes_str(out, how);
     } else {
         snprintf(how, sizeof(how), "Found by %s", cli_again("fuzz"));
         whole = (struct cli_whole){kind->name, kind->story.what, kind->story.at_us};

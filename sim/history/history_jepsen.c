@@ -1,6 +1,7 @@
 #include "base/array.h"
 #include "base/json.h"
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "sim/history/jepsen_file.h"
 
 /* history_jepsen.c - turns Jepsen's operations into the events of a history.
@@ -366,7 +367,7 @@ static void jepsen_event(struct jepsen *read, struct jepsen_map *map)
 static void jepsen_operation(struct jepsen *read, struct jepsen_map *map)
 {
     bytes_clear(&read->client);
-    bytes_raw(&read->client, "process ", strlen("process "));
+    bytes_str(&read->client, "process ");
     if (map->process.kind == EDN_ABSENT) {
         jepsen_fail(&read->file, NULL, ":process is missing");
     } else if (!jepsen_is(&map->process, "nemesis") &&

@@ -72,7 +72,7 @@ struct edn_use {
 
 static void write_text(struct bytes *out, const char *text)
 {
-    bytes_raw(out, text, strlen(text));
+    bytes_str(out, text);
 }
 
 static void write_number(struct bytes *out, const char *before, int64_t number)

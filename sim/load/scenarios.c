@@ -1,5 +1,6 @@
 #include "sim/load/scenarios.h"
 #include "base/mem.h"
+#include "base/strings.h"
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/load/guests.h"
@@ -62,7 +63,7 @@ static void print_problems(const struct scenario *scenario, bool warnings)
     bytes_init(&out, &heap.mem);
     for (uint32_t i = 0; i < scenario->problem_count; i++) {
         if (warnings || !scenario->problems[i].warning) {
-            bytes_raw(&out, cli_program.name, strlen(cli_program.name));
+            bytes_str(&out, cli_program.name);
             bytes_raw(&out, ": ", 2);
             scenario_print_problem(scenario, &scenario->problems[i], &out);
         }

@@ -1,4 +1,5 @@
 #include "sim/programs/parts.h"
+#include "base/strings.h"
 
 #define INIT_MARK PARTS_DATA "/.initialised"
 
@@ -73,7 +74,7 @@ struct script {
 
 static void put(struct script *script, const char *text)
 {
-    bytes_raw(&script->text, text, strlen(text));
+    bytes_str(&script->text, text);
 }
 
 static void put_argument(struct script *script, const char *word)

@@ -1,6 +1,7 @@
 #include "sim/programs/programs.h"
 
 #include "base/array.h"
+#include "base/strings.h"
 #include "sim/programs/hosts.h"
 #include "sim/world/twin.h"
 
@@ -257,12 +258,12 @@ static char **fill_words(struct guest_run *run, const struct programs *programs,
         char *filled;
 
         bytes_clear(&word);
-        bytes_raw(&word, *words, strlen(*words));
+        bytes_str(&word, *words);
         while (words[1] != NULL && ends_in_list(programs, bytes_span(&word), placeholders)) {
             breaks = WORD_BREAK;
             words++;
             bytes_raw(&word, breaks, 1);
-            bytes_raw(&word, *words, strlen(*words));
+            bytes_str(&word, *words);
         }
         bytes_u8(&word, 0);
         filled = word.failed ? NULL : fill_word(run->mem, programs, (char *)word.at, placeholders);

@@ -14,7 +14,7 @@ struct explain {
 
 static void put(struct explain *explain, const char *text)
 {
-    bytes_raw(explain->out, text, strlen(text));
+    bytes_str(explain->out, text);
 }
 
 /* Control characters are escaped, so that each line of the file stays one line of the output. */

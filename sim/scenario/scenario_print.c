@@ -1,4 +1,5 @@
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "sim/scenario/scenario_in.h"
 
 #include <inttypes.h>
@@ -30,7 +31,7 @@ void scenario_print_time(struct text *out, int64_t time_us)
 
 static void put(struct bytes *out, const char *text)
 {
-    bytes_raw(out, text, strlen(text));
+    bytes_str(out, text);
 }
 
 static void print_time_token(const struct scn_token *token, struct bytes *out)

@@ -1,5 +1,6 @@
 /* scenario_twin.c - reads the lines `twin n2` and
  * `round 1 partition {n1, n2} | {n2b, n3} on PREPARE, COMMIT from 1s until 5s`. */
+#include "base/strings.h"
 #include "sim/byzantine.h"
 #include "sim/scenario/scenario_in.h"
 #include "sim/scenario/twins.h"
@@ -269,7 +270,7 @@ bool scn_parse_round(struct scn_parse *parse)
 
 static void put(struct bytes *out, const char *text)
 {
-    bytes_raw(out, text, strlen(text));
+    bytes_str(out, text);
 }
 
 void scn_explain_twin(const struct scenario *scenario, const struct scn_line *line,

@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/ensure.h"
+#include "base/strings.h"
 #include "base/text.h"
 
 #include <string.h>
@@ -97,8 +98,8 @@ static void put_at(struct span text, size_t at, const char *release, struct byte
     if (at > 0 && text.at[at - 1] != '\n' && text.at[at - 1] != '\r') {
         bytes_u8(out, '\n');
     }
-    bytes_raw(out, KEYWORD "   ", strlen(KEYWORD "   "));
-    bytes_raw(out, release, strlen(release));
+    bytes_str(out, KEYWORD "   ");
+    bytes_str(out, release);
     bytes_fill(out, ' ', comment < old_end ? 2 : 0);
     put_part(text, comment, old_end, out);
     bytes_u8(out, '\n');

@@ -154,7 +154,7 @@ struct printer {
 
 static void put(struct bytes *out, const char *words)
 {
-    bytes_raw(out, words, strlen(words));
+    bytes_str(out, words);
 }
 
 void zk_percent_text(struct span bytes, struct bytes *out)

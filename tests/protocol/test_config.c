@@ -1,4 +1,5 @@
 #include "base/encoding.h"
+#include "base/strings.h"
 #include "protocol/config/config.h"
 #include "protocol/config/config_keys.h"
 #include "protocol/config/properties.h"
@@ -415,7 +416,7 @@ START_TEST(test_every_key_of_the_tables_is_taken_once)
             ck_assert(strcmp(numbers[i].key, numbers[j].key) != 0);
         }
         snprintf(line, sizeof(line), "%s=%lld\n", numbers[i].key, (long long)numbers[i].value);
-        bytes_raw(&text, line, strlen(line));
+        bytes_str(&text, line);
     }
     ck_assert(config_parse(&config, &heap.mem, bytes_span(&text), &error) == ERR_OK);
     ck_assert(config.other_count == 0);
@@ -445,7 +446,7 @@ START_TEST(test_sizes_are_bounded)
         char line[16];
 
         snprintf(line, sizeof(line), "k%u=\n", i);
-        bytes_raw(&text, line, strlen(line));
+        bytes_str(&text, line);
     }
     ck_assert(config_parse(&config, &heap.mem, bytes_span(&text), &error) == ERR_LONG);
     ck_assert(error.line == CONFIG_KEYS_MAX + 1);

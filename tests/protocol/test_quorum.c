@@ -1,3 +1,4 @@
+#include "base/strings.h"
 #include "protocol/config/quorum.h"
 
 #include <check.h>
@@ -280,7 +281,7 @@ static enum err parse_many(const char *format, int count)
         char line[64];
 
         snprintf(line, sizeof(line), format, i);
-        bytes_raw(&text, line, strlen(line));
+        bytes_str(&text, line);
     }
     err = membership_parse(&membership, &heap.mem, bytes_span(&text), &error);
     bytes_drop(&text);
@@ -309,7 +310,7 @@ START_TEST(test_at_most_64_servers)
         char line[64];
 
         snprintf(line, sizeof(line), "server.%d=h%d:2888:3888\n", i, i);
-        bytes_raw(&text, line, strlen(line));
+        bytes_str(&text, line);
         if (i == 64) {
             ck_assert(membership_parse(&membership, &heap.mem, bytes_span(&text), &error) ==
                       ERR_OK);
@@ -337,7 +338,7 @@ START_TEST(test_majority_on_all_subsets)
 
             snprintf(line, sizeof(line), "server.%u=h:2888:3888:%s\n", 10 * i,
                      i < voters ? "participant" : "observer");
-            bytes_raw(&text, line, strlen(line));
+            bytes_str(&text, line);
         }
         ck_assert(membership_parse(&membership, &heap.mem, bytes_span(&text), &error) == ERR_OK);
         ck_assert(membership.voter_count == voters);

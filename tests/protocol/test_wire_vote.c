@@ -1,3 +1,4 @@
+#include "base/strings.h"
 #include "protocol/help_vectors.h"
 #include "protocol/wire/wire_vote.h"
 
@@ -116,7 +117,7 @@ static enum err hello_of(int64_t version, uint32_t len, const char *addresses,
     bytes_i64(&out, version);
     bytes_i64(&out, 3);
     bytes_u32(&out, len);
-    bytes_raw(&out, addresses, strlen(addresses));
+    bytes_str(&out, addresses);
     return wire_hello_next(bytes_span(&out), hello, &used);
 }
 

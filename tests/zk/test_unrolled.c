@@ -1,5 +1,6 @@
 /* The faults of a `fuzz` line do the same as the lines that the shrinker writes for them. */
 #include "base/mem.h"
+#include "base/strings.h"
 #include "sim/runner/runner.h"
 #include "sim/zk/zookeeper.h"
 
@@ -74,7 +75,7 @@ START_TEST(unrolled_file_gives_the_same_verdict)
         bytes_init(&text, &heap.mem);
 
         random = play(span_text(rows[_i].whole), seed, &unroll);
-        bytes_raw(&text, rows[_i].written, strlen(rows[_i].written));
+        bytes_str(&text, rows[_i].written);
         bytes_raw(&text, unroll.knobs.at, unroll.knobs.len);
         bytes_raw(&text, unroll.world.at, unroll.world.len);
         bytes_raw(&text, unroll.faults.at, unroll.faults.len);

@@ -2,6 +2,7 @@
  * scenarios/operations/history.scn), and on the same history with one error at a time. */
 #define _GNU_SOURCE 1 /* memmem */
 #include "base/array.h"
+#include "base/strings.h"
 #include "sim/zk/oracle/zk_check.h"
 
 #include <check.h>
@@ -58,7 +59,7 @@ static void spoil(struct bytes *out, uint32_t line, enum spoil how, const char *
             size_t before = (size_t)(found - (const char *)text.at);
 
             bytes_raw(out, text.at, before);
-            bytes_raw(out, new, strlen(new));
+            bytes_str(out, new);
             bytes_raw(out, text.at + before + strlen(old), text.len - before - strlen(old));
         } else if (number != line || how != DROP) {
             bytes_raw(out, text.at, text.len);

@@ -3,6 +3,7 @@
  * The state between two steps is one byte for the phase, followed by the exported context. It
  * comes back from the process, never from the peer. */
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "live/kerberos/mit/mit.h"
 
 #include <stdio.h>
@@ -126,7 +127,7 @@ static void mit_succeed(struct mit_call *call)
     char *realm = NULL;
 
     if (call->mit->krb5_get_default_realm(call->context, &realm) == 0) {
-        bytes_raw(&call->result->default_realm, realm, strlen(realm));
+        bytes_str(&call->result->default_realm, realm);
         call->mit->krb5_free_default_realm(call->context, realm);
     }
     call->result->outcome = KERBEROS_DONE;

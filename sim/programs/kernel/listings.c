@@ -7,6 +7,7 @@
 
 #include "base/ensure.h"
 #include "base/hash.h"
+#include "base/strings.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -113,7 +114,7 @@ static void put_entry(struct thread *thread, const struct listed *listed, uint32
 
     bytes_raw(out, &header, HEADER_BYTES);
     bytes_fill(out, listed->type, older ? 0 : 1);
-    bytes_raw(out, name, strlen(name));
+    bytes_str(out, name);
     bytes_fill(out, 0, padding);
     bytes_fill(out, listed->type, older ? 1 : 0);
     ENSURE(!out->failed);

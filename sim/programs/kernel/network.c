@@ -7,6 +7,7 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/ensure.h"
+#include "base/strings.h"
 #include "sim/programs/hosts.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/world/twin.h"
@@ -82,11 +83,10 @@ static void put_host(const struct kernel *kernel, uint32_t process, struct bytes
     bytes_raw(out, buffer, address.len);
     for (size_t i = 0; host != NULL && host_entry(host, PART_HOST_NAMES)[i] != NULL; i++) {
         bytes_u8(out, ' ');
-        bytes_raw(out, host_entry(host, PART_HOST_NAMES)[i],
-                  strlen(host_entry(host, PART_HOST_NAMES)[i]));
+        bytes_str(out, host_entry(host, PART_HOST_NAMES)[i]);
     }
     bytes_u8(out, ' ');
-    bytes_raw(out, own, strlen(own));
+    bytes_str(out, own);
     bytes_u8(out, '\n');
 }
 

@@ -8,7 +8,7 @@
 
 void plot_put(struct plot *plot, const char *text)
 {
-    bytes_raw(plot->out, text, strlen(text));
+    bytes_str(plot->out, text);
 }
 
 void plot_put_u64(struct plot *plot, uint64_t value)

@@ -2,6 +2,7 @@
 #include "sim/world/program.h"
 
 #include "base/hash.h"
+#include "base/strings.h"
 
 /* records the state of processes, field by field. After each step, the guest reports the whole
  * state of the process (a "look"), and the changes are recorded. */
@@ -73,7 +74,7 @@ static uint32_t key_of(struct view *view, const char *group, struct span name)
     uint32_t number;
 
     bytes_init(&key, &view->bump.mem);
-    bytes_raw(&key, group, strlen(group));
+    bytes_str(&key, group);
     bytes_u8(&key, ' ');
     bytes_raw(&key, name.at, name.len);
     number = view_text(view, bytes_span(&key));

@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "sim/runner/runner_role.h"
 #include "sim/world/twin.h"
 
@@ -29,7 +30,7 @@ void run_byz_number(const uint8_t *old, size_t len, int64_t amount, struct bytes
 
 static void put(struct bytes *out, const char *text)
 {
-    bytes_raw(out, text, strlen(text));
+    bytes_str(out, text);
 }
 
 static bool is_string(struct span json)

@@ -1,6 +1,7 @@
 #include "sim/runner/review/runner_plain.h"
 
 #include "base/array.h"
+#include "base/strings.h"
 #include "sim/runner/builtin.h"
 #include "sim/scenario/explain.h"
 #include "sim/world/file_events.h"
@@ -51,7 +52,7 @@ static const struct {
 
 static void put(struct bytes *out, const char *words)
 {
-    bytes_raw(out, words, strlen(words));
+    bytes_str(out, words);
 }
 
 /* "n1", or "{n1, n2}" */

@@ -2,6 +2,7 @@
 #include "sim/search/explore/explore_in.h"
 
 #include "base/ensure.h"
+#include "base/strings.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random.h"
@@ -21,7 +22,7 @@ const char *const explore_kind_names[] = {
 
 static void put(struct bytes *out, const char *words)
 {
-    bytes_raw(out, words, strlen(words));
+    bytes_str(out, words);
 }
 
 static void put_time(struct bytes *out, const char *before, uint64_t time_us, const char *after)

@@ -63,7 +63,7 @@ uint64_t draws_spread(struct draws *draws, uint64_t low, uint64_t high)
 
 void draws_put(struct bytes *out, const char *words)
 {
-    bytes_raw(out, words, strlen(words));
+    bytes_str(out, words);
 }
 
 void draws_put_u64(struct bytes *out, uint64_t number)

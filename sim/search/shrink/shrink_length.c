@@ -4,6 +4,7 @@
  * also reject any run that is too short for the programs to finish their work. So it must accept
  * the very beginning of the run, and the result is twice as long as one that it rejects. */
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "sim/search/shrink/shrink_in.h"
 
 /* The first length that is tried. It doubles while it is below a third of the run, because the
@@ -14,9 +15,8 @@
 static void add_line(struct shrink *shrink, const char *head, uint64_t time_us, struct span rest)
 {
     bytes_clear(&shrink->bytes);
-    bytes_raw(&shrink->bytes, head, strlen(head));
-    bytes_raw(&shrink->bytes, scenario_time_text((int64_t)time_us).at,
-              strlen(scenario_time_text((int64_t)time_us).at));
+    bytes_str(&shrink->bytes, head);
+    bytes_str(&shrink->bytes, scenario_time_text((int64_t)time_us).at);
     bytes_raw(&shrink->bytes, rest.at, rest.len);
     shrink->spare.lines[shrink->spare.count++] =
         bump_copy(&shrink->bump, bytes_span(&shrink->bytes));

@@ -186,7 +186,7 @@ static void choose_variant(struct writer *writer)
 
 static void put(struct writer *writer, const char *text)
 {
-    bytes_raw(&writer->shrink->bytes, text, strlen(text));
+    bytes_str(&writer->shrink->bytes, text);
 }
 
 static void put_time(struct writer *writer, const char *before, uint64_t time_us)

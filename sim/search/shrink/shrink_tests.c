@@ -1,6 +1,7 @@
 /* shrink_tests.c - removes the commands of a `tests` line that a failure does not need. */
 #include "sim/search/shrink/shrink_in.h"
 
+#include "base/strings.h"
 #include "sim/scenario/param_limits.h"
 #include "sim/templates/templates_list.h"
 
@@ -60,8 +61,8 @@ static struct span with_list(struct shrink *shrink, uint32_t at, const char *lis
     }
     bytes_clear(&shrink->bytes);
     bytes_raw(&shrink->bytes, text.at, end);
-    bytes_raw(&shrink->bytes, " commands=", strlen(" commands="));
-    bytes_raw(&shrink->bytes, list, strlen(list));
+    bytes_str(&shrink->bytes, " commands=");
+    bytes_str(&shrink->bytes, list);
     bytes_raw(&shrink->bytes, text.at + end, text.len - end);
     return bump_copy(&shrink->bump, bytes_span(&shrink->bytes));
 }

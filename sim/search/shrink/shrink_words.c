@@ -2,6 +2,7 @@
 #include "sim/search/shrink/shrink_in.h"
 
 #include "base/quantity.h"
+#include "base/strings.h"
 #include "base/text.h"
 
 /* shrinks the words of lines: removes options, makes numbers rounder and smaller, and shortens
@@ -567,7 +568,7 @@ struct span shrink_with_option(struct shrink *shrink, uint32_t at, const char *k
 
             bytes_clear(&shrink->bytes);
             bytes_raw(&shrink->bytes, text.at, from);
-            bytes_raw(&shrink->bytes, value, strlen(value));
+            bytes_str(&shrink->bytes, value);
             bytes_raw(&shrink->bytes, text.at + to, text.len - to);
             return bump_copy(&shrink->bump, bytes_span(&shrink->bytes));
         }

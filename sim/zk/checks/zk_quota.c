@@ -3,6 +3,7 @@
  *
  * Exempt from the second rule: the later parts of a multi, and writes for which the leader's tree
  * is unknown. */
+#include "base/strings.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
 #include "tree/quota.h"
@@ -132,7 +133,7 @@ static const struct node *quota_node(struct zk_run *zk, const struct tree *tree,
     bytes_clear(whole);
     bytes_raw(whole, quota_top, sizeof(quota_top) - 1);
     bytes_raw(whole, path.at, path.len);
-    bytes_raw(whole, name, strlen(name));
+    bytes_str(whole, name);
     return whole->failed ? NULL : tree_find(tree, bytes_span(whole));
 }
 

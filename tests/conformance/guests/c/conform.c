@@ -2,6 +2,7 @@
 #include "conform.h"
 
 #include "base/ensure.h"
+#include "base/strings.h"
 #include "sim/service.h"
 
 #define BOOT_TAG (1ull << 40) /* plus the index of a file: the tag of its read at boot */
@@ -50,7 +51,7 @@ static void answer(struct fx *fx, uint64_t tag, enum guest_fate fate, const char
     struct bytes *out = fx_out(fx);
 
     bytes_u8(out, (uint8_t)fate);
-    bytes_raw(out, text, strlen(text));
+    bytes_str(out, text);
     fx_answer(fx, tag, bytes_span(out));
 }
 
@@ -142,7 +143,7 @@ static void post(const struct conform_command *command, struct fx *fx)
     bytes_u8(out, command->verb == VERB_NOTE ? CONFORM_NOTE : CONFORM_BLOB);
     bytes_u64(out, (uint64_t)command->numbers[1]);
     if (command->verb == VERB_NOTE) {
-        bytes_raw(out, command->texts[2], strlen(command->texts[2]));
+        bytes_str(out, command->texts[2]);
     } else {
         put_pattern(out, 0, (uint64_t)command->numbers[2]);
     }
