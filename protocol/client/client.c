@@ -40,7 +40,9 @@ static void client_received(struct client *client, struct fx *fx, struct span in
     struct span frame;
     size_t used;
 
-    client->last_heard_us = client->now_us;
+    if (input.len > client->incomplete_len) { /* a driver may offer the same bytes again */
+        client->last_heard_us = client->now_us;
+    }
     while (client->conn == conn && fx->taken < input.len) {
         err = wire_frame_next(span_make(input.at + fx->taken, input.len - fx->taken),
                               CLIENT_REPLY_MAX, &frame, &used);
@@ -60,6 +62,7 @@ static void client_received(struct client *client, struct fx *fx, struct span in
     if (client->conn != conn) {
         fx->taken = input.len;
     }
+    client->incomplete_len = input.len - fx->taken;
 }
 
 static bool client_is_linked(const struct client *client)

@@ -143,6 +143,7 @@ void client_greet(struct client *client, struct fx *fx)
     client->deadline_us = client->now_us + share_us + 1;
     client->last_sent_us = client->now_us;
     client->last_heard_us = client->now_us;
+    client->incomplete_len = 0;
     client->held_back = client_login_is_wanted(client);
     if (!client->held_back) {
         client_restore(client, fx);

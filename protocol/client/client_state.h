@@ -121,6 +121,7 @@ struct client {
     uint64_t ping_us;     /* a ping is sent after this long without sending */
     uint64_t last_sent_us;
     uint64_t last_heard_us;
+    size_t incomplete_len; /* of the input that the last step has left */
     /* the search for a server that is not read-only */
     uint32_t seek_conn;    /* 0: none */
     uint32_t seek_host;    /* index of the host being probed, or probed last */
