@@ -182,8 +182,9 @@ void election_set_state(struct election *election, enum vote_state state,
  * serves. The next election is a first attempt. Source: QuorumPeer.updateElectionVote. */
 void election_set_epoch(struct election *election, int64_t epoch);
 
-/* This server serves now: make its report the output, for the caller to send to the servers without
- * a vote. Those ask ever more rarely during an outage, and no election informs them. */
+/* This server serves now: make its report the output. Its receivers are the voters whose later
+ * round this election has ignored, and the caller adds the servers without a vote. All of those
+ * ask ever more rarely during an outage. */
 void election_report(struct election *election);
 
 static inline void election_out_clear(struct election *election)

@@ -481,7 +481,7 @@ static void server_on_time(struct server *server, struct fx *fx, const struct in
             server_after_election(server, fx, in);
         }
         if (server->inform_us != 0 && now_us >= server->inform_us) {
-            server_inform_non_voters(server, fx, now_us);
+            server_report_leader(server, fx, in);
         }
         if (server->role == ROLE_LOOKING) {
             struct server_seek seek = {.server = server, .fx = fx, .now_us = now_us};

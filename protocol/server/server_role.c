@@ -269,15 +269,16 @@ static bool server_may_resume(const struct server *server, bool authority)
            server->kept_epoch + 1;
 }
 
-void server_inform_non_voters(struct server *server, struct fx *fx, uint64_t now_us)
+void server_report_leader(struct server *server, struct fx *fx, const struct input *in)
 {
     struct bytes *out = fx_out(fx);
 
     server->inform_us = 0;
     election_report(&server->election);
     wire_vote_put(out, &server->election.out.notice);
-    peers_send_to_non_voters(&server->peers, fx, now_us, &server->members.ensemble,
+    peers_send_to_non_voters(&server->peers, fx, in->mono_us, &server->members.ensemble,
                              fx_copy(fx, bytes_span(out)));
+    server_after_election(server, fx, in);
 }
 
 static void server_serve(struct server *server, struct fx *fx, const struct input *in)
