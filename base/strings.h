@@ -2,8 +2,8 @@
 #ifndef BASE_STRINGS_H
 #define BASE_STRINGS_H
 
-#include "base/text.h"
 #include "base/bytes.h"
+#include "base/text.h"
 
 /* A text is its own prefix and suffix. */
 static inline bool span_has_prefix(struct span text, const char *prefix)

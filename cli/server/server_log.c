@@ -534,6 +534,16 @@ static const char *server_stale_text(const struct effect *trace, char buffer[SER
     return "WARN";
 }
 
+static const char *server_discards_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
+{
+    snprintf(buffer, SERVER_TRACE_MAX,
+             "discarding the unacknowledged proposals after zxid 0x%" PRIx64
+             " and requesting a snapshot, because the log disk would need %" PRIu64
+             " ms to write them. Check the disk of dataLogDir",
+             trace->a, trace->b);
+    return "WARN";
+}
+
 static const char *server_login_text(struct server_log *log, const struct effect *trace,
                                      char buffer[SERVER_TRACE_MAX])
 {
@@ -592,12 +602,7 @@ static const char *server_fault_text(struct server_log *log, const struct effect
     case TRACE_STALE:
         return server_stale_text(trace, buffer);
     case TRACE_DISCARDS:
-        snprintf(buffer, SERVER_TRACE_MAX,
-                 "discarding the unacknowledged proposals after zxid 0x%" PRIx64
-                 " and requesting a snapshot, because the log disk would need %" PRIu64
-                 " ms to write them. Check the disk of dataLogDir",
-                 trace->a, trace->b);
-        return "WARN";
+        return server_discards_text(trace, buffer);
     case TRACE_LAGS:
         return server_lag_text(trace, buffer);
     case TRACE_PEER_FAULTY:

@@ -30,7 +30,7 @@ static const struct file_view files[2] = {
 static const struct input inputs[] = {
     {.kind = IN_BOOT, .mono_us = 1, .wall_ms = -2, .boot = {files, 2, 99}},
     {.kind = IN_WAKE, .mono_us = 3},
-    {.kind = IN_LISTENING, .listening = {7, ERR_REFUSED}},
+    {.kind = IN_LISTENING, .listening = {7, ERR_REFUSED, false}},
     {.kind = IN_OPENED,
      .opened = {8, 9, {(const uint8_t *)"a:1", 3}, {(const uint8_t *)"b", 1}, {0}}},
     {.kind = IN_DRAINED, .drained = {10, 1ull << 33, 1ull << 34, true, true, true}},
