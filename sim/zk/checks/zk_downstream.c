@@ -20,7 +20,7 @@ struct downstream_server {
     struct downstream_peer {
         uint32_t conn;      /* the leader's number of its latest connection; 0: none */
         bool synced;        /* UPTODATE was sent on it, to a follower */
-        uint64_t open_us;   /* of the last PING on it */
+        uint64_t open_us;   /* of the last PING, to any server, while it was open */
         uint64_t resync_us; /* when it was disconnected for a snapshot; 0: never */
     } peers[ZK_SERVERS_MAX];
 };
@@ -106,6 +106,14 @@ static void check_has_stopped(struct zk_run *zk, uint32_t leader)
         state->regular_us = mono_us;
     }
     state->pinged_us = mono_us;
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        struct downstream_peer *peer = &state->peers[p];
+        struct sim_inflow inflow;
+
+        if (peer->conn != 0 && sim_get_inflow(zk->run->sim, leader, peer->conn, &inflow)) {
+            peer->open_us = mono_us;
+        }
+    }
     /* A leader that was replaced may not know the newest membership. */
     if (limit_us != 0 && mono_us - state->regular_us > latest_us &&
         zk->servers[leader].members == zk_members_version(zk) &&
@@ -188,7 +196,6 @@ static void on_peer_send(struct zk_run *zk, const struct sim_event *event)
     } else if (strcmp(name, "UPTODATE") == 0) {
         peer->synced = peer->conn == event->conn && zk->servers[event->peer].role != ROLE_OBSERVING;
     } else if (strcmp(name, "PING") == 0 && is_judged(zk, event->process)) {
-        peer->open_us = sim_step_mono_us(zk->run->sim, event->process);
         check_has_stopped(zk, event->process);
     }
 }
