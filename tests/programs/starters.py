@@ -1,15 +1,17 @@
 #!/usr/bin/python3
 """Uses the starters for programs with a copy of the installed files, as a user without privileges.
 
-usage: starters.py PROGRAM [kazoo|curator|servers|scripts|loop]
+usage: starters.py PROGRAM [kazoo|curator|servers|padding|scripts|loop]
 """
 import os
 import resource
+import runpy
 import shutil
+import zlib
 from pathlib import Path
 
 from harness import LONG, PROGRAM, PYTHON, execute, main
-from support.checks import ROOT, check, expect_text
+from support.checks import ROOT, check, expect, expect_text
 
 NOBODY = 65534
 USER = {'user': NOBODY, 'group': NOBODY, 'extra_groups': []} if os.geteuid() == 0 else {}
@@ -115,6 +117,18 @@ def servers():
     os.chdir(home)
 
 
+def padding():
+    """Large values stay large in a server that compresses them."""
+    driver = runpy.run_path(f'{ROOT}/examples/lease/servers/driver.py')
+    values = [driver['pad'](value, {'bytes': 9000}) for value in (0, 1001, 1002)]
+    values += [driver['filler']({'bytes': 9000, 'msg_id': number}) for number in (1, 2)]
+    expect('the sizes', {len(value) for value in values}, {9000})
+    check(len(zlib.compress(''.join(values).encode())) > 0.7 * 9000 * len(values), 'the padding compresses')
+    expect('another request', driver['pad'](1001, {'bytes': 9000, 'msg_id': 3}), values[1])
+    for size in 0, 3, 5, 6, 9000:
+        expect(f'{size} bytes', driver['unpad'](driver['pad'](1001, {'bytes': size})), '1001')
+
+
 def scripts():
     """The steps of docs/how-to/test-with-scripts.md."""
     home = Path.cwd()
@@ -156,4 +170,4 @@ def loop():
     os.chdir(home)
 
 
-main([redirection, kazoo, curator, servers, scripts, loop])
+main([redirection, kazoo, curator, servers, padding, scripts, loop])

@@ -17,9 +17,28 @@ class Refused(Exception):
     """The request has certainly had no effect, and never will. The simulator retries it, also at other servers."""
 
 
+def filler(request: Message, value: Any = None) -> str:
+    """Many worlds ask for large values, so that buffers, messages and files grow. This text has the requested size.
+
+    It looks random, because many servers compress their data. It depends on `value`, or else on the whole request.
+    """
+    size = request.get('bytes', 0)
+    if size == 0:
+        return ''
+    import base64
+    import hashlib
+    noise = hashlib.shake_128(str(request if value is None else value).encode()).digest(size)
+    return base64.b64encode(noise, altchars=b'xy')[:size].decode()
+
+
 def pad(value: Any, request: Message) -> str:
-    """Many worlds ask for large values, so that buffers, messages and files grow. int() ignores the added spaces."""
-    return str(value).ljust(request.get('bytes', 0))
+    """Equal values get equal texts, so a compare-and-set can compare those."""
+    padding = filler(request, value)[len(f'{value} '):]
+    return f'{value} {padding}' if padding else str(value)
+
+
+def unpad(text: str) -> str:
+    return text.partition(' ')[0]
 
 
 def run(call: Callable[[str, Message, float], Message]) -> None:

@@ -8,7 +8,7 @@ def call(host: str, request: driver.Message, timeout: float) -> driver.Message:
     key = request['key']
     if request['type'] == 'read':
         [value] = store.execute(host, timeout, ['get', key])
-        return {'type': 'read_ok', 'value': int(value or 0)}
+        return {'type': 'read_ok', 'value': int(driver.unpad(value or '0'))}
     if request['type'] == 'write':
         store.execute(host, timeout, ['put', key, driver.pad(request['value'], request)])
         return {'type': 'write_ok'}

@@ -10,7 +10,7 @@ def call(host: str, request: driver.Message, timeout: float) -> driver.Message:
     """
     steps = request['txn']
     commands = [['get', str(key)] if kind == 'r' else ['append', str(key), value] for kind, key, value in steps]
-    commands.append(['put', 'padding', driver.pad('', request)])
+    commands.append(['put', 'padding', driver.filler(request)])
     for step, values in zip(steps, store.execute(host, timeout, *commands)):
         if step[0] == 'r':
             step[2] = values
