@@ -20,13 +20,18 @@ release: $(COPIES) $(FOLDER)/classes.jsa
 $(COPIES): $(FOLDER)/%: %
 	mkdir -p $(FOLDER) && cp $< $@
 
-# With an archive of its classes, a JVM starts in half the time.
-$(FOLDER)/classes.jsa: pom.xml | $(COPIES)
+# An archive of classes needs the same order of JAR files in each run, which `-cp jars/*` does not give.
+$(FOLDER)/classpath.options: pom.xml
 	mvn -B -q dependency:copy-dependencies -Drelease=$(RELEASE) -DoutputDirectory=$(FOLDER)/jars \
 	    -DexcludeGroupIds=ch.qos.logback -DexcludeArtifactIds=slf4j-log4j12,netty-tcnative-boringssl-static
+	echo "-cp $$(printf '%s:' $(FOLDER)/jars/*.jar | sed 's/:$$//')" >$@
+
+# With that archive, a JVM starts in half the time.
+$(FOLDER)/classes.jsa: $(FOLDER)/classpath.options | $(COPIES)
 	rm -rf $(FOLDER)/start
 	$(TERRARIUM) sim run --quiet start.scn $(PROGRAMS) --keep $(FOLDER)/start \
-	    --program n3='java -XX:DumpLoadedClassList={data}/classes -cp $(FOLDER)/jars/* @java.options {config}/zoo.cfg'
-	java -Xshare:dump -Xlog:disable -XX:SharedClassListFile=$(FOLDER)/start/files/n3/classes -XX:SharedArchiveFile=$@ -cp '$(FOLDER)/jars/*'
+	    --program node='java @$< @java.options {config}/zoo.cfg' \
+	    --program n3='java -XX:DumpLoadedClassList={data}/classes @$< @java.options {config}/zoo.cfg'
+	java -Xshare:dump -Xlog:disable -XX:SharedClassListFile=$(FOLDER)/start/files/n3/classes -XX:SharedArchiveFile=$@ @$<
 
 .PHONY: search release

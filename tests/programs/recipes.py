@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 from harness import PROGRAM, execute, main, sim
-from support.checks import ROOT, expect
+from support.checks import ROOT, expect, expect_text
 
 PAGE = Path(ROOT, 'docs/how-to/find-blind-spots.md').read_text()
 BUILD_GO, BUILD_C, SEARCH, ARCHIVE, JVM_OPTIONS = re.findall(r'(?ms)^```\w*\n(.*?)^```$', PAGE)
@@ -71,6 +71,10 @@ def in_java():
     Path('smoke.scn').write_text('cluster programs nodes=1\n'
                                  'within 5s expect printed n1 "Server source: shared objects file"\nat +0s end\n')
     sim('run', 'smoke.scn', '--programs', 'mydb.programs')
+    shutil.copy('server.jar', 'other.jar')
+    output = sim('run', 'smoke.scn', '--program', f'node=java {JVM_OPTIONS.strip()} -cp other.jar:server.jar Server',
+                 code=1)
+    expect_text('another class path', output, 'Unable to use shared archive')
 
 
 main([in_c, in_go, in_java])
