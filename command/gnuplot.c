@@ -2,17 +2,15 @@
 
 #include "command/command.h"
 #include "command/files.h"
+#include "command/spawn.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-extern char **environ;
 
 /* `output` becomes the standard output of gnuplot. */
 static bool gnuplot_run(const char *script, int output)
@@ -26,7 +24,7 @@ static bool gnuplot_run(const char *script, int output)
 
     if (err == 0) {
         err = posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-        err = err != 0 ? err : posix_spawnp(&child, program, &actions, NULL, argv, environ);
+        err = err != 0 ? err : cli_spawn(&child, &actions, argv);
         posix_spawn_file_actions_destroy(&actions);
     }
     if (err != 0) {

@@ -1,7 +1,7 @@
-#define _GNU_SOURCE /* environ */
 #include "sim/inspect/checker.h"
 
 #include "command/command.h"
+#include "command/spawn.h"
 #include "sim/inspect/folder.h"
 #include "sim/pipe/pipe.h"
 #include "sim/runner/builtin.h"
@@ -10,7 +10,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -67,9 +66,7 @@ static int start(struct place *place, pid_t *child)
         error != 0 ? error : posix_spawn_file_actions_addopen(&actions, 1, place->out, flags, 0600);
     error = error != 0 ? error
                        : posix_spawn_file_actions_addopen(&actions, 2, place->errors, flags, 0600);
-    error = error != 0
-                ? error
-                : posix_spawnp(child, checker.words[0], &actions, NULL, checker.words, environ);
+    error = error != 0 ? error : cli_spawn(child, &actions, checker.words);
     checker.words[checker.count] = NULL;
     posix_spawn_file_actions_destroy(&actions);
     return error;

@@ -146,7 +146,8 @@ programs_test(processes simulation 6 kernel.py time_calls process_calls wall_dea
               memory_calls packet_calls message_calls aio_calls ordinary_user cpu_time)
 programs_test(unsupported simulation 8 unsupported.py fallback probes exits features named_causes ordinary_bugs accepted
               hangs guards burst)
-programs_test(starts simulation 10 starts.py calls wildcard spinning musl dates other_hosts long_listing examined_files)
+programs_test(starts simulation 10 starts.py calls wildcard spinning musl dates other_hosts long_environment own_children
+              long_listing examined_files)
 programs_test(starts.old_glibc programs 20 starts.py old_glibc)
 programs_test(file_systems programs 40 file_systems.py)
 terrarium_test(long.file_systems long 250 COMMAND ${long} ${python} -B tests/programs/file_systems.py build/terrarium)
@@ -234,7 +235,7 @@ programs_test(systems.sizes simulation 1 databases.py sizes)
 programs_test(maelstrom simulation 15 maelstrom.py correct wrong names services traffic options pipes json_values latencies
               shapes nemeses rings histories worlds)
 programs_test(starter install 40 starters.py redirection kazoo)
-programs_test(starter.servers install 25 starters.py servers scripts)
+programs_test(starter.servers install 25 starters.py servers padding scripts)
 programs_test(replay programs 60 kernel.py racy_c racy_java racy_go racy_python LONG)
 programs_test(network.random programs 120 network.py random_calls LONG)
 programs_test(network.faults programs 60 network.py faults faults_on_linux LONG)

@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 from harness import HERE, PROGRAM, execute, main, objects, printed, script, sim
-from support.checks import check, expect, expect_text
+from support.checks import ROOT, check, expect, expect_text
 
 DETAILS = '--trace', 'messages'
 UNSHARE = 'unshare', *([] if os.geteuid() == 0 else ['--map-root-user'])
@@ -69,6 +69,38 @@ int main(void) {
 }'''
 
 
+TEMPORARY = '''#include <stdio.h>
+#include <stdlib.h>
+int main(int count, char **words) {
+    char name[] = "/tmp/XXXXXX";
+    return mkstemp(name) < 0 || printf("done %s\\n", name) < 0 || fflush(stdout) != 0 || (count == 1 && getchar());
+}'''
+
+
+CHILDREN = '''#include "command/spawn.h"
+#include "sim/programs/tracer/tracer_in.h"
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+bool tracer_traps_cpuid(void) { return false; }
+static int show(void) {
+    int mode;
+    return prctl(PR_GET_TSC, &mode) != 0 || dprintf(1, mode == PR_TSC_ENABLE ? "free " : "trapped ") < 0;
+}
+int main(int count, char **words) {
+    char *again[] = {words[0], "child", NULL};
+    if (count > 1) return show();
+    for (int spawns = 0; spawns < 2; spawns++) {
+        mirror_begin();
+        show();
+        if (spawns) cli_spawn(&(pid_t){0}, NULL, again);
+        else if (fork() == 0) execv(again[0], again);
+        wait(NULL);
+    }
+}'''
+
+
 def musl():
     """The loop ends only if threads switch at locks."""
     execute('musl-gcc', '-xc', '-o', 'locks', '-', input=LOCKS)
@@ -120,6 +152,22 @@ def other_hosts():
     expect('with release 0.7', len({fingerprint(*host, '--release', '0.7') for host in hosts}), len(hosts))
 
 
+def long_environment():
+    """glibc derives the names of mkstemp from an address on the stack."""
+    execute('cc', '-xc', '-o', 'temporary', '-', input=TEMPORARY)
+    names = {printed(run('./temporary', *DETAILS, env={**os.environ, 'PATH': '/none:' * count + '/usr/bin:/bin'}))[0]
+             for count in (0, 5, 600)}
+    expect('the number of names', len(names), 1)
+    run(shell('LARGE=$(printf %0100000d 0) ./temporary exit'))
+
+
+def own_children():
+    """The simulator traps rdtsc while programs live. Any read of its clock ends that, so this is tested apart."""
+    sources = [Path(ROOT, name) for name in ('sim/programs/tracer/mirror.c', 'command/spawn.c')]
+    execute('cc', f'-I{ROOT}', '-o', 'children', *sources, '-xc', '-', input=CHILDREN)
+    expect('the modes of the counter', execute('./children').split(), ['trapped', 'free', 'trapped', 'free'])
+
+
 def long_listing():
     """Each entry comes once, although the reader removes them and lists another folder in between."""
     run(script('''import os
@@ -153,4 +201,5 @@ def examined_files():
     expect('the worlds with the cache', world('caches/used'), fresh)
 
 
-main([calls, wildcard, spinning, musl, old_glibc, dates, other_hosts, long_listing, examined_files])
+main([calls, wildcard, spinning, musl, old_glibc, dates, other_hosts, long_environment, own_children, long_listing,
+      examined_files])

@@ -4,14 +4,12 @@
  * interpreter. A search would repeat those at every start of a program. */
 #include "base/minmax.h"
 #include "cli/sim/programs/unmodified.h"
+#include "command/spawn.h"
 
 #include <limits.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-extern char **environ;
 
 /* Returns 0 on failure. */
 static pid_t start_query(int output)
@@ -27,7 +25,7 @@ static pid_t start_query(int output)
         return 0;
     }
     if (posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO) != 0 ||
-        posix_spawnp(&pid, name, &actions, NULL, words, environ) != 0) {
+        cli_spawn(&pid, &actions, words) != 0) {
         pid = 0;
     }
     posix_spawn_file_actions_destroy(&actions);

@@ -8,11 +8,15 @@
 #include <sys/syscall.h>
 
 #define VECTOR_BYTES (32ull * 16) /* Linux 6.1 has 21 entries, and later kernels a few more */
+/* The arguments and the environment lie above the stack, and mkstemp derives its names from an
+ * address on it. So the stack begins at the same place as long as those need less than 28 KiB.
+ * Linux has mapped 128 KiB below them. */
+#define STACK_ALIGNMENT (32ull * 1024)
 
 void layout_fix_stack(struct tracee *tracee, uint64_t vector_at, uint64_t end)
 {
     const uint64_t from = tracee->registers.rsp;
-    const uint64_t to = from - (VECTOR_BYTES - (end - vector_at));
+    const uint64_t to = (from + (end - vector_at) - VECTOR_BYTES) & ~(STACK_ALIGNMENT - 1);
     uint8_t *copy = to < from ? calloc(1, end - to) : NULL;
 
     if (copy != NULL && tracee_read(tracee, from, copy, end - from) &&
