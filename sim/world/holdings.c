@@ -152,3 +152,19 @@ bool sim_has_listener(const struct sim *sim, uint32_t process, uint32_t listener
     }
     return false;
 }
+
+bool sim_has_unreported_error(const struct sim *sim, uint32_t process)
+{
+    for (uint32_t lane = 0; lane < LANES; lane++) {
+        const struct ring *jobs = &sim->processes[process]->disk.lanes[lane].jobs;
+
+        for (uint64_t i = 0; i < ring_count(jobs); i++) {
+            const struct sim_job *job = ring_at(jobs, i);
+
+            if (job->err != ERR_OK) {
+                return true;
+            }
+        }
+    }
+    return false;
+}

@@ -1,4 +1,4 @@
-/* holdings.h - the memory and the sockets that a simulated process holds, for checks of leaks. */
+/* holdings.h - the memory, sockets and file operations that a simulated process holds. */
 #ifndef SIM_WORLD_HOLDINGS_H
 #define SIM_WORLD_HOLDINGS_H
 
@@ -22,5 +22,8 @@ struct sim_socket {
 typedef void sim_conn_visit(void *context, const struct sim_socket *socket);
 void sim_visit_conns(struct sim *sim, uint32_t process, sim_conn_visit *visit, void *context);
 bool sim_has_listener(const struct sim *sim, uint32_t process, uint32_t listener);
+
+/* Has a file operation failed whose error the process has not received yet? */
+bool sim_has_unreported_error(const struct sim *sim, uint32_t process);
 
 #endif

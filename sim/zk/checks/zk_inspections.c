@@ -138,6 +138,7 @@ static void on_disk_error(struct zk_run *zk, uint32_t process, const struct effe
 static bool has_all_effects(const struct zk_run *zk, uint32_t process)
 {
     return sim_waiting_effect(zk->run->sim, process, 0) == NULL &&
+           !sim_has_unreported_error(zk->run->sim, process) &&
            sim_disk_error_us(zk->run->sim, process) < disk_of(zk, process)->loaded_us;
 }
 
