@@ -334,6 +334,19 @@ START_TEST(test_malformed_traffic_of_a_leader_is_refused)
 }
 END_TEST
 
+static const enum packet_type misplaced[] = {PACKET_ACK, PACKET_LEADERINFO, PACKET_DIFF,
+                                             PACKET_SNAP};
+
+START_TEST(test_a_misplaced_packet_of_a_leader_is_refused)
+{
+    open_learner();
+    hear_int(PACKET_LEADERINFO, zxid_make(2, 0));
+    hear(PACKET_DIFF, zxid_make(1, 2), wire_null());
+    hear(misplaced[_i], zxid_make(1, 2), wire_null());
+    expect_left(REASON_LEADER_PACKET_UNEXPECTED);
+}
+END_TEST
+
 /* Neither another transaction than its packet names, nor one of an epoch after the leader's. */
 START_TEST(test_a_proposal_is_of_its_leader)
 {
@@ -459,6 +472,8 @@ Suite *suite_zab_refuse(void)
                         sizeof beginnings / sizeof beginnings[0]);
     tcase_add_test(tcase, test_newleader_and_uptodate_come_in_turn);
     tcase_add_test(tcase, test_malformed_traffic_of_a_leader_is_refused);
+    tcase_add_loop_test(tcase, test_a_misplaced_packet_of_a_leader_is_refused, 0,
+                        sizeof misplaced / sizeof misplaced[0]);
     tcase_add_test(tcase, test_a_proposal_is_of_its_leader);
     tcase_add_test(tcase, test_a_tree_without_its_mark_is_refused);
     tcase_add_test(tcase, test_transactions_that_the_snapshot_has_are_not_refused);
