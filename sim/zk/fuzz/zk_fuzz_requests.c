@@ -181,7 +181,7 @@ static const struct {
     {"add=\"7=seven:2888:3888:observer\"", "BADARGUMENTS"},
     {"add=\"[=seven:1:2:observer;3|7=|7=seven=1:2:observer;3|7=seven:1;3]\"", "BADARGUMENTS"},
     {"add=\"7=seven:1:2|eight:1:2:observer;3\"", "BADARGUMENTS"},
-    {"[remove=s1,s2|members=s1|remove=s1,s2,s3]", "BADARGUMENTS"},
+    {"[remove=\"1,2\"|members=s1|remove=\"1,2,3\"]", "BADARGUMENTS"},
     {"[add=\"server.x=seven:1:2:observer;3\"|remove=x|remove=\"7,x\"]", "MARSHALLINGERROR"},
     {"remove=7 version=[9:9|0:1]", "BADVERSION"},
     {"members=\"s1,server.7=seven:1:2;3,server.8=eight:1:2;3\"", "NEWCONFIGNOQUORUM"},
