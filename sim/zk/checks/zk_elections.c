@@ -22,6 +22,7 @@ struct notice {
 
 struct elections_run {
     struct notice *notices; /* by sender and receiver */
+    int64_t *support;       /* by voter and candidate: the highest round of a vote for it */
 };
 
 struct elections_server {
@@ -36,6 +37,13 @@ static struct notice *notice_of(const struct zk_run *zk, uint32_t from, uint32_t
     return &run->notices[from * zk->server_count + to];
 }
 
+static int64_t *support_of(const struct zk_run *zk, uint32_t voter, uint32_t candidate)
+{
+    const struct elections_run *run = zk_run_state(zk, ZK_FAMILY_ELECTIONS);
+
+    return &run->support[voter * zk->server_count + candidate];
+}
+
 static struct elections_server *server_of(const struct zk_run *zk, uint32_t process)
 {
     return zk_server_state(zk, ZK_FAMILY_ELECTIONS, process);
@@ -44,10 +52,11 @@ static struct elections_server *server_of(const struct zk_run *zk, uint32_t proc
 static bool begin(struct zk_run *zk)
 {
     struct elections_run *run = zk_run_state(zk, ZK_FAMILY_ELECTIONS);
+    const size_t pairs = (size_t)zk->server_count * zk->server_count;
 
-    run->notices =
-        mem_get_zero(zk->run->mem, sizeof(struct notice) * zk->server_count * zk->server_count);
-    return run->notices != NULL;
+    run->notices = mem_get_zero(zk->run->mem, sizeof(struct notice) * pairs);
+    run->support = mem_get_zero(zk->run->mem, sizeof(int64_t) * pairs);
+    return run->notices != NULL && run->support != NULL;
 }
 
 static bool is_exempt(const struct zk_inspection *inspection)
@@ -63,6 +72,55 @@ static bool begin_inspection(struct zk_run *zk, uint32_t process, struct zk_insp
 {
     return zk_inspect_begin(zk, process, ZK_CHECK_NOTIFICATIONS, inspection) &&
            !is_exempt(inspection);
+}
+
+/* The others follow special rules. */
+static bool is_plain_voter(const struct zk_inspection *inspection)
+{
+    const struct election *election = &inspection->server->election;
+
+    return election->votes && !election->pledged && election->own.zxid >= 0 &&
+           election->avoided_until_us <= election->started_us;
+}
+
+static bool votes_for(const struct election_slot *slot, const struct vote *vote)
+{
+    const struct vote *own = &slot->current.vote;
+
+    return slot->current.present && own->leader == vote->leader && own->zxid == vote->zxid &&
+           own->epoch == vote->epoch;
+}
+
+/* Only a better vote, or a supporter that has found another leader, interrupts the final wait. So a
+ * server that is not in that wait has no quorum for its proposal. */
+static void judge_quorum(struct zk_run *zk, uint32_t process)
+{
+    struct zk_inspection inspection;
+    const struct election *election;
+    uint64_t voters = 0;
+
+    if (!begin_inspection(zk, process, &inspection) || inspection.server->role != ROLE_LOOKING ||
+        !is_plain_voter(&inspection) || election_is_settling(&inspection.server->election)) {
+        return;
+    }
+    election = &inspection.server->election;
+    for (uint32_t i = 0; i < election->slot_count; i++) {
+        const struct election_slot *slot = &election->slots[i];
+        const uint32_t voter = zk_process(zk, slot->sid);
+        const uint32_t candidate = zk_process(zk, election->proposal.leader);
+
+        if (!zk_is_server(zk, voter) || !zk_is_server(zk, candidate)) {
+            continue; /* the configuration may list servers that the run lacks */
+        }
+        if (slot->established.present && *support_of(zk, voter, candidate) >= election->round) {
+            return;
+        }
+        if (slot->current.state == VOTE_LOOKING && votes_for(slot, &election->proposal)) {
+            voters |= UINT64_C(1) << voter;
+        }
+    }
+    zk_inspect_require(&inspection, !zk_has_quorum(zk, voters),
+                       "continues its election, although a quorum votes for its proposal");
 }
 
 static void on_send(struct zk_run *zk, const struct sim_event *event)
@@ -83,6 +141,12 @@ static void on_send(struct zk_run *zk, const struct sim_event *event)
                             .state = vote.state,
                             .conn = event->conn,
                             .sent_us = event->now_us};
+        if (zk_is_server(zk, zk_process(zk, vote.leader))) {
+            int64_t *round = support_of(zk, event->process, zk_process(zk, vote.leader));
+
+            *round = MAX(*round, vote.election_epoch);
+        }
+        judge_quorum(zk, event->process);
     }
 }
 
@@ -113,15 +177,6 @@ static const struct vote *find_vote(const struct zk_inspection *inspection, int6
     return &notice->vote;
 }
 
-/* The others follow special rules. */
-static bool is_plain_voter(const struct zk_inspection *inspection)
-{
-    const struct election *election = &inspection->server->election;
-
-    return election->votes && !election->pledged && election->own.zxid >= 0 &&
-           election->avoided_until_us <= election->started_us;
-}
-
 static void inspect_votes(const struct zk_inspection *inspection, const struct election *election)
 {
     for (uint32_t i = 0; i < election->slot_count; i++) {
@@ -144,11 +199,7 @@ static void inspect_votes(const struct zk_inspection *inspection, const struct e
 static bool may_object(const struct server *server, const struct election_slot *slot,
                        const struct vote *vote)
 {
-    const struct vote *own = &slot->current.vote;
-
-    return slot->sid != server->election.sid &&
-           !(slot->current.present && own->leader == vote->leader && own->zxid == vote->zxid &&
-             own->epoch == vote->epoch);
+    return slot->sid != server->election.sid && !votes_for(slot, vote);
 }
 
 static void inspect_settling(const struct zk_inspection *inspection,

@@ -24,6 +24,8 @@ struct link {
     bool has_newleader, is_uptodate;
     uint32_t flags; /* of UPTODATE */
     uint64_t pings; /* after UPTODATE */
+    /* The proposals of the last step that has sent any before NEWLEADER. */
+    uint64_t step, step_bytes, step_largest;
 };
 
 static struct link *link_of(const struct zk_run *zk, uint32_t learner)
@@ -106,6 +108,34 @@ static bool is_other_end(const struct zk_run *zk, const struct link *link, uint3
            inflow->peer_conn == link->conn && inflow->dialed_us == link->dialed_us;
 }
 
+/* A leader that queues a long DIFF at once runs out of memory, and so does its successor. One step
+ * may fill the link's share of the queue, and add a piece of the same size and a large txn. */
+static void judge_pace(struct zk_run *zk, const struct sim_event *event, struct link *link)
+{
+    struct zk_inspection inspection;
+    const struct zab_peer *peer;
+    struct sim_counts counts;
+
+    sim_get_counts(zk->run->sim, &counts);
+    if (link->step != counts.inputs) {
+        link->step = counts.inputs;
+        link->step_bytes = 0;
+        link->step_largest = 0;
+    }
+    link->step_bytes += event->bytes.len;
+    link->step_largest = MAX(link->step_largest, event->bytes.len);
+    if (!zk_inspect_begin(zk, event->process, ZK_CHECK_STRUCTURES, &inspection)) {
+        return;
+    }
+    peer = zab_peer_find(&inspection.server->leader, event->conn);
+    zk_inspect_require(&inspection,
+                       peer == NULL || !peer->wire.spills ||
+                           link->step_bytes - link->step_largest <=
+                               2 * (uint64_t)inspection.server->config.peer_queue_bytes +
+                                   peer->wire.extra_bytes,
+                       "sends a DIFF faster than its learner reads it");
+}
+
 static void from_master(struct zk_run *zk, const struct sim_event *event,
                         const struct wire_packet *packet)
 {
@@ -113,11 +143,13 @@ static void from_master(struct zk_run *zk, const struct sim_event *event,
     struct sim_inflow inflow;
 
     if ((packet->type != PACKET_NEWLEADER && packet->type != PACKET_UPTODATE &&
-         packet->type != PACKET_PING) ||
+         packet->type != PACKET_PING && (packet->type != PACKET_PROPOSAL || link->has_newleader)) ||
         !is_other_end(zk, link, event->process, event->conn, &inflow)) {
         return;
     }
-    if (packet->type == PACKET_NEWLEADER) {
+    if (packet->type == PACKET_PROPOSAL) {
+        judge_pace(zk, event, link);
+    } else if (packet->type == PACKET_NEWLEADER) {
         link->has_newleader = true;
     } else if (packet->type == PACKET_UPTODATE) {
         link->is_uptodate = true;

@@ -163,6 +163,12 @@ static void inspect_connection(const struct zk_inspection *inspection,
     };
 
     judge(inspection, rows, ARRAY_COUNT(rows));
+    /* The client's pings wait behind that read, and it gives up after two thirds of its timeout. */
+    zk_inspect_require(inspection,
+                       connection->unread.due_us <=
+                           inspection->server->metrics.now_us +
+                               config_us(connection->session.timeout_ms) / 2,
+                       "would let a read wait for memory until its client gives up");
 }
 
 static void inspect_connections(const struct zk_inspection *inspection,
