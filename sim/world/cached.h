@@ -5,8 +5,14 @@
 #include "sim/world/file_system.h"
 
 /* Instead of SIM_SET_NEW: the name is a hard link to the file with the number in the status. The
- * mode of a symbolic link or socket includes its type, and a link's target follows its status. */
+ * mode of a special file includes its type, and a symbolic link's target follows its status. */
 #define SIM_SET_LINK 3u
+
+/* The name of a file from O_TMPFILE begins like this. FX_REMOVE frees that name, after its last
+ * close or its first link. */
+#define SIM_UNNAMED "/#"
+/* As `a` of FX_RENAME: its bytes name a file or folder, which gets the old name. */
+#define SIM_RENAME_EXCHANGE 1u
 
 #define SIM_PAGE_BYTES 4096u
 

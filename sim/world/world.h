@@ -311,6 +311,7 @@ struct sim_cache {
     bool has_lost;                   /* the data of a failed fsync, in any file */
     struct sim_file *roots[DEVICES]; /* the folder "./" of each enum file_dir */
     struct ring changes[DEVICES];    /* of entries and status, not durable yet; oldest first */
+    struct ring unnamed;             /* struct sim_file *; see disk/unnamed.h */
     uint64_t serial;                 /* the number of changes so far */
     uint64_t logged_serial[DEVICES]; /* its value at the last fsync */
     uint64_t pass;                   /* of entries.c over the changes */
@@ -941,6 +942,8 @@ void sim_entries_create(struct sim *sim, struct sim_store *disk, struct sim_file
 /* Rename the file, with all that it contains. An empty name removes it. */
 void sim_entries_relink(struct sim *sim, struct sim_store *disk, struct sim_file *file,
                         struct span name, int64_t now_ns);
+void sim_entries_exchange(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                          struct sim_file *other, int64_t now_ns);
 void sim_entries_set_status(struct sim *sim, struct sim_store *disk, struct sim_file *file,
                             const struct sim_file_status *status);
 /* The fsync of a file or folder has succeeded. */

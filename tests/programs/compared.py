@@ -14,11 +14,11 @@ from support.checks import ROOT, expect
 
 PROGRAMS = {'syscalls.c': 'FOLDER', 'time_calls.c': '', 'process_calls.c': 'FOLDER', 'file_calls.c': 'FOLDER 1 20',
             'network/calls.c': '', 'memory_calls.c': 'FOLDER', 'packet_calls.c': 'FOLDER', 'aio_calls.c': 'FOLDER',
-            'message_calls.c': '', 'start_calls.c': ''}
+            'message_calls.c': '', 'start_calls.c': '', 'special_calls.c': 'FOLDER'}
 # Calls of which no error is compared, and why.
 WITHOUT_ERRORS = {
     **dict.fromkeys(('alarm', 'exit', 'exit_group', 'sched_yield', 'set_tid_address'), 'it cannot fail'),
-    **dict.fromkeys(('fork', 'vfork', 'eventfd'), 'it fails only for lack of resources'),
+    **dict.fromkeys(('fork', 'vfork', 'eventfd', 'inotify_init'), 'it fails only for lack of resources'),
 }
 # Calls that are not compared at all, and why.
 NOT_COMPARED = {'sync': 'on Linux it would flush every disk of the machine; disk.py tests its effect'}

@@ -95,6 +95,14 @@ def save(name, text=''):
     sync(name)
 def map_file(name):
     return ctypes.c_void_p(libc.mmap(None, 1, 1, 1, os.open(name, os.O_RDWR), ctypes.c_long(0)))
+def exchange(one, other):
+    assert libc.renameat2(-100, one.encode(), -100, other.encode(), 2) == 0
+def unnamed(text):
+    file = os.open('.', os.O_TMPFILE | os.O_RDWR, 0o644)
+    os.write(file, text.encode())
+    return file
+def give_name(file, name):
+    os.link(f'/proc/self/fd/{file}', name, src_dir_fd=0)
 def attempt(call, *args):
     try:
         return call(*args) or 0
@@ -403,12 +411,42 @@ print(attempt(socket.socket(socket.AF_UNIX).bind, 's'), os.stat('c').st_nlink, o
            ['0 2 b x', 'EADDRINUSE 2 b y', 'EADDRINUSE 1 b y', 'EADDRINUSE 1 b y'])
 
 
+def unnamed_files():
+    start = 'print("has", tree())'
+    for what, calls, crash, left in (
+            ('no name', "os.fsync(unnamed('x')); os.sync()", KILL, ''),
+            ('a kill', "give_name(unnamed('x'), 'a')", KILL, 'a=x'),
+            ('no sync of the name', "f = unnamed('x'); os.fsync(f); give_name(f, 'a')", POWER, ''),
+            ('no sync of the data', "give_name(unnamed('x'), 'a'); sync('.')", POWER, 'a='),
+            ('both', "f = unnamed('x'); os.fsync(f); give_name(f, 'a'); sync('.')", POWER, 'a=x'),
+            ('a mapping', "f = unnamed('x'); ctypes.memset(libc.mmap(None, 1, 3, 1, f, ctypes.c_long(0)), 121, 1); "
+             "os.fchmod(f, 0o600); give_name(f, 'a'); os.fsync(f)", POWER, 'a=y:600')):
+        found = results(start, f'do {calls}', crash, setup='disk c1 rules=ext4\n')
+        expect(what, found[-1][4:], left)
+    expect('a failed fsync', results('f = unnamed("x")', 'fail-fsync c1', 'do print(attempt(os.fsync, f))'), ['EIO'])
+    expect('a full disk', results('', 'full c1', "do print(attempt(unnamed, 'x'))"), ['ENOSPC'])
+
+
+def exchanges():
+    """A power loss keeps all of an exchange, or nothing."""
+    code = '''print("has", tree())
+for name in os.listdir():
+    shutil.rmtree(name)
+mkdir('d'), mkdir('e'), mkdir('e/b'), put('d/a', 'A'), put('e/b/c', 'C'), os.sync(), exchange('d/a', 'e/b')'''
+    before, after = 'has d/ d/a=A e/ e/b/ e/b/c=C', 'has d/ d/a/ d/a/c=C e/ e/b=A'
+    for rules in 'ext4', 'btrfs', 'posix':
+        setup = f'disk c1 rules={rules} keep=40%\n'
+        expect(rules, set(results(code, *[POWER] * 8, setup=setup, words=('--seed', 1))[1:]), {before, after})
+    for synced in 'd', 'e', 'e/b':
+        expect(f'a sync of {synced}', results(f'{code}; sync("{synced}")', POWER)[1:], [after])
+
+
 def limits():
     """A program can continue without what the disk lacks."""
     expect('the errors', results('''put('a'), mkdir('d' * 200)
 print(attempt(put, 'a', 'x', 20 << 30),
-      attempt(rename, 'a', 'd' * 200 + '/' + 'a' * 100), attempt(os.open, '.', os.O_TMPFILE | os.O_RDWR))'''),
-           ['EFBIG ENAMETOOLONG ENOTSUP'])
+      attempt(rename, 'a', 'd' * 200 + '/' + 'a' * 100), attempt(os.mknod, 'null', 0o20600, 259))'''),
+           ['EFBIG ENAMETOOLONG EPERM'])
     expect('a sparse file, and a link to an unnamed one', results('''put('a', '\\0', 20 << 30)
 os.link('/proc/self/fd/%d' % os.open('/tmp', os.O_TMPFILE | os.O_RDWR), '/tmp/b', src_dir_fd=0)
 print(os.stat('a').st_size - (20 << 30), os.stat('/tmp/b').st_nlink)'''), ['1 1'])
@@ -442,4 +480,4 @@ def rename_without_fsync():
 
 main([sequences, random_losses, power_losses, order_of_losses, failed_fsyncs, full_disk, status, bypasses, limits,
       mappings, links, torn_lengths, lost_pages, writes_without_waiting, retried_fsync, rename_without_fsync,
-      file_systems, chosen_file_system])
+      file_systems, chosen_file_system, unnamed_files, exchanges])

@@ -55,6 +55,26 @@ def aio_calls():
     compare('aio_calls')
 
 
+def special_calls():
+    compare('special_calls')
+    real = printed(play('run 60s', './special_calls {data}', *DETAILS))
+    for folder in '/tmp', '/run':
+        expect(f'in {folder}', printed(play('run 60s', f'./special_calls {folder}', *DETAILS)), real)
+
+
+def watched_host():
+    """What happens to the files of the host does not reach a world, and neither does its count of renames."""
+    Path('watched').write_text('')
+    command = script('''import ctypes, os, select, struct
+libc = ctypes.CDLL(None)
+watcher = libc.inotify_init()
+print(libc.inotify_add_watch(watcher, b"watched", 0xfff), libc.inotify_add_watch(watcher, b"/tmp", 0xc0))
+open("watched").read(), open("/tmp/a", "w"), os.rename("/tmp/a", "/tmp/b")
+print(*(event[:3] for event in struct.iter_unpack("iIII16s", os.read(watcher, 999))))
+''')
+    expect('the events', printed(play('run 1s', command)), ['1 2', '(2, 64, 1) (2, 128, 1)'])
+
+
 def ordinary_user():
     """A server that refuses to run as root can drop that user, and keeps its files and the fast clock."""
     Path('user.sh').write_text('''cd "$1"
@@ -154,7 +174,7 @@ def errors():
     os.environ['TERRARIUM_BUSY_SECONDS'] = '1'
     for text, message in (
             ('while True: pass', r'c1 .*busy loop'),
-            ('import ctypes; assert ctypes.CDLL(None).inotify_init() >= 0', r'inotify_init.*turn off the watching'),
+            ('import ctypes; assert ctypes.CDLL(None).fanotify_init() >= 0', r'fanotify_init.*turn off the watching'),
             ('import socket; socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("s1", 9))', r'c1 uses .*UDP')):
         expect_text(text, play('run 1s', script(text), code=2), message)
     del os.environ['TERRARIUM_BUSY_SECONDS']
@@ -291,4 +311,4 @@ print("locked")
 main([system_calls, time_calls, process_calls, memory_calls, packet_calls, ordinary_user, cpu_time,
       racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
       errors, disk_faults, clock_faults, reboots, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks,
-      message_calls, aio_calls])
+      message_calls, aio_calls, special_calls, watched_host])

@@ -82,11 +82,11 @@ def separators():
 
 
 def accepted_features():
-    node = f'node = {PYTHON} -ISuc "import ctypes; ctypes.CDLL(None).inotify_init1(0); print(7); input()"\n'
-    for entry, code in (('other', 2), ("'two words', inotify_init1  # it polls instead", 0)):
+    node = f'node = {PYTHON} -ISuc "import ctypes; ctypes.CDLL(None).fanotify_init(0); print(7); input()"\n'
+    for entry, code in (('other', 2), ("'two words', fanotify_init  # it polls instead", 0)):
         output = run('cluster programs nodes=1\nwithin 1s expect printed n1 "7"\n',
                      f'{node}accept-unsupported = {entry}\n', '--strict', code=code)
-        expect(entry, 'inotify_init1' in output, code == 2)
+        expect(entry, 'fanotify_init' in output, code == 2)
 
 
 def mistakes():

@@ -18,8 +18,8 @@ def attempt(result):
     print(errno.errorcode[ctypes.get_errno()] if result < 0 else "works")
     return result >= 0
 '''
-WATCH = 'attempt(libc.inotify_init())'
-BLAMED = r'INVALID limits of the tracer.*c1 uses the system call inotify_init.*turn off the watching of files\. After'
+WATCH = 'attempt(libc.fanotify_init())'
+BLAMED = r'INVALID limits of the tracer.*c1 uses the system call fanotify_init.*turn off the watching of files\. After'
 FAULT = 'at 100ms pause c1 for 10ms\n'
 DONE = 'within 5s expect printed c1 "done"\nrun 10s'
 
@@ -34,12 +34,12 @@ def fallback():
     output = play(DONE, command, clients=2)
     expect('the results', set(printed(output)), {'ENOSYS', 'done'})
     expect('the list', re.findall(r'^  warning +c1 uses (.*?), which', output, re.MULTILINE),
-           ['the system call inotify_init', 'the system call semget', 'system call number 999 of x86-64'])
+           ['the system call fanotify_init', 'the system call semget', 'system call number 999 of x86-64'])
     check('c2 uses' not in output, output)
     expect('the codes', [each['code'] for each in objects(play(DONE, command, '--json'))[0]['warnings']],
            ['unsupported'] * 3)
-    expect_text('--strict', play(DONE, command, '--strict', code=2), 'inotify_init')
-    expect_text('--strict with seeds', play(DONE, command, '--strict', '--seeds', '1..2', code=2), 'inotify_init')
+    expect_text('--strict', play(DONE, command, '--strict', code=2), 'fanotify_init')
+    expect_text('--strict with seeds', play(DONE, command, '--strict', '--seeds', '1..2', code=2), 'fanotify_init')
     output = play('never expect printed c1 "done"\nrun 1s', command, code=1)
     expect_text('another violation', output, r'(?s)VIOLATED.*warning +c1 uses the system call semget')
     command = program('try: socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("s1", 9))\n'
@@ -68,10 +68,10 @@ def exits():
                                                code=2), BLAMED + '.*exit code 1')
     Path('checks.scn').write_text('client c1 program=app\nrun 2s\n')
     expect_text('random worlds', sim('fuzz', 'checks.scn', '--program', 'app=' + command, '--seeds', '1..1', code=2),
-                'inotify_init')
+                'fanotify_init')
     command = program(f'{WATCH}\nos.chdir(sys.argv[2])\nos.path.exists("a") and os.abort()\nos.mkdir("a")\ninput()')
     expect_text('only after a fault', play('at 1s crash c1 for 1ms\nrun 2s', command, code=1),
-                r'(?s)warning +c1 uses the system call inotify_init.*VIOLATED program-exit')
+                r'(?s)warning +c1 uses the system call fanotify_init.*VIOLATED program-exit')
 
 
 def features():
@@ -108,14 +108,14 @@ def named_causes():
 
 def ordinary_bugs():
     """They keep exit code 1 after probes, which the report lists."""
-    start = 'libc.inotify_init()\nlibc.mkdir(b"/cache", 0)\nos.path.exists("/proc/self/cpuset")\n'
+    start = 'libc.fanotify_init()\nlibc.mkdir(b"/cache", 0)\nos.path.exists("/proc/self/cpuset")\n'
     for text in ('1 / 0', 'open("/etc/app.conf")', 'open("app.conf")', 'sys.exit("error in /proc/self/cpusets")',
                  'libc.open(b"/etc/app.conf", 0); libc.perror(b"start"); os._exit(1)',
                  'libc.stat(b"app.conf", bytes(200)); libc.perror(b"start"); os._exit(1)',
                  'print("warning: cannot read /proc/self/cpuset"); os._exit(1)',
                  'print("cannot read /proc/self/cpuset"); ctypes.string_at(8)'):
         output = play(DONE, program(start + text), code=1)
-        expect_text(text, output, r'(?s)refused.*inotify_init \(ENOSYS.*/cache \(EROFS.*cpuset \(ENOENT')
+        expect_text(text, output, r'(?s)refused.*fanotify_init \(ENOSYS.*/cache \(EROFS.*cpuset \(ENOENT')
         check('blame:' not in output, output)
     output = play(DONE, program('os.path.exists("/proc/mdstat")\ninput()'), '--json', code=1)
     story = objects(output)[0]['findings'][0]['story']
@@ -126,8 +126,8 @@ def accepted():
     command = program(f'{WATCH}\nattempt(libc.syscall(999))\nprint("done")')
     advice = shlex.split(' '.join(re.findall('^  warning.*or add (.*)', play(DONE, command), re.MULTILINE)))
     play(DONE, command, '--strict', *advice)
-    output = play(DONE, command, '--strict', '--accept-unsupported', ' INOTIFY_init ', code=2)
-    check('number 999' in output and 'inotify' not in output, output)
+    output = play(DONE, command, '--strict', '--accept-unsupported', ' FANOTIFY_init ', code=2)
+    check('number 999' in output and 'fanotify' not in output, output)
     expect_text('a needed feature', play(DONE, program(f'{WATCH} or os._exit(1)'), *advice, code=2), BLAMED)
     expect_text('no name', play(DONE, command, '--accept-unsupported', '', code=2), 'expected a name')
 

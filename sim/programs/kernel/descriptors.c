@@ -73,6 +73,8 @@ void object_release(struct kernel *kernel, struct object *object)
         local_close(kernel, object);
     } else if (object->kind == OBJECT_PIPE) {
         pipe_close(kernel, object);
+    } else if (object->kind == OBJECT_FIFO) {
+        fifo_close(kernel, object);
     } else if (object->kind == OBJECT_OUTPUT) {
         output_flush(kernel, object);
     } else if (object->kind == OBJECT_FILE) {
@@ -209,15 +211,20 @@ HANDLER(fcntl)
     if (object == NULL || object->kind == OBJECT_FILE) {
         return CALL_PASSES;
     }
-    if (command == F_SETFL && (flags & O_ASYNC) != 0) {
-        return unsupported(thread, EINVAL, "signal-driven input (O_ASYNC)", NO_ADVICE);
+    if (command == F_SETSIG && flags != 0) { /* only Linux can put the descriptor into a signal */
+        return unsupported(thread, EINVAL, "a chosen signal for O_ASYNC (F_SETSIG)", NO_ADVICE);
+    }
+    if (command == F_SETOWN || command == F_SETOWN_EX) {
+        return async_set_owner(thread, object);
     }
     if (command == F_SETFL) {
+        (void)async_set(thread->kernel, object, (flags & O_ASYNC) != 0);
         set_nonblocking(object, (flags & O_NONBLOCK) != 0);
         return 0;
     }
     if (command == F_GETPIPE_SZ || command == F_SETPIPE_SZ) {
-        return pipe_size(thread, object, command == F_SETPIPE_SZ);
+        return pipe_size(thread, object->kind == OBJECT_FIFO ? object->peer : object,
+                         command == F_SETPIPE_SZ);
     }
     return command == F_GETFL ? object->flags : CALL_PASSES;
 }
@@ -252,13 +259,14 @@ HANDLER(ioctl)
         object->kind == OBJECT_PROC || request == FIOCLEX || request == FIONCLEX) {
         return CALL_PASSES;
     }
+    if ((request == FIOASYNC || request == FIONBIO) &&
+        !tracee_read(thread->tracee, arg(thread, 2), &number, sizeof(number))) {
+        return -EFAULT;
+    }
     if (request == FIOASYNC) {
-        return unsupported(thread, ENOTTY, "signal-driven input (O_ASYNC)", NO_ADVICE);
+        return async_set(thread->kernel, object, number != 0) ? 0 : -ENOTTY;
     }
     if (request == FIONBIO) {
-        if (!tracee_read(thread->tracee, arg(thread, 2), &number, sizeof(number))) {
-            return -EFAULT;
-        }
         set_nonblocking(object, number != 0);
         return 0;
     }
@@ -269,7 +277,7 @@ HANDLER(ioctl)
         return socket_ioctl(thread, object);
     }
     if (request == FIONREAD) {
-        number = (int)object_unread(object);
+        number = (int)object_unread(object->kind == OBJECT_FIFO ? object->peer->peer : object);
         thread->now.polled = number == 0;
         return thread_put(thread, arg(thread, 2), &number, sizeof(number));
     }

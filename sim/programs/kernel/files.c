@@ -28,8 +28,7 @@ int64_t file_borrow(struct thread *thread, struct object *file, int descriptor)
         file->copy = tracee_borrow(thread->tracee, descriptor);
     }
     if (file->copy < 0) {
-        return kernel_fail(thread->kernel, "has more open files than the simulator may have; raise "
-                                           "the limit with `ulimit -n`");
+        return kernel_fail(thread->kernel, TOO_MANY_FILES);
     }
     return 0;
 }
@@ -354,7 +353,6 @@ static int64_t file_evict(struct kernel *kernel, struct node *node, uint64_t fro
     const uint64_t end = len == 0 || from + len >= node->status.length
                              ? UINT64_MAX
                              : (from + len) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
-    char path[PATH_BYTES];
     struct span bytes;
     bool written;
     int fd;
@@ -368,8 +366,7 @@ static int64_t file_evict(struct kernel *kernel, struct node *node, uint64_t fro
         return 0;
     }
     node->evicted = kernel->volume->lost_pages_fail;
-    (void)volume_path(kernel, node, path);
-    fd = openat(kernel->volume->root, path + 1, O_WRONLY | O_CLOEXEC);
+    fd = volume_open(kernel, node, O_WRONLY);
     written = fd >= 0 && pwrite(fd, bytes.at, bytes.len, (off_t)from) == (ssize_t)bytes.len;
     if (fd >= 0) {
         close(fd);

@@ -51,6 +51,8 @@ enum object_kind {
     OBJECT_SOCKET,  /* TCP */
     OBJECT_PACKETS, /* every other socket */
     OBJECT_PIPE,    /* one end of a pipe */
+    OBJECT_FIFO,    /* one end of a named pipe */
+    OBJECT_INOTIFY, /* which Linux also has */
     OBJECT_EVENT,
     OBJECT_TIMER,
     OBJECT_SIGNALS, /* a signalfd, which Linux also has */
@@ -61,14 +63,22 @@ enum object_kind {
     OBJECT_FILE  /* on the simulated disk or in the private /tmp */
 };
 
+/* The state of O_ASYNC (async.c). */
+struct async {
+    int owner_kind;  /* F_OWNER_* */
+    pid_t owner;     /* 0: none */
+    uint32_t events; /* at the last look */
+    uint64_t arrivals;
+};
+
 struct object {
     struct list link;   /* in kernel->objects */
-    struct list member; /* in a backlog, or in kernel->epolls, timers or signalfds */
+    struct list member; /* in a backlog, or among all epolls, timers, signalfds or inotifies */
     enum object_kind kind;
     uint32_t users;   /* descriptors, waiting threads, a backlog */
-    uint32_t inode;   /* of a socket or pipe */
+    uint32_t inode;   /* of a socket or pipe; of a FIFO only if a socket stands in for it */
     uint64_t changes; /* for edge-triggered epoll */
-    int flags;        /* the access mode and O_NONBLOCK */
+    int flags;        /* the access mode, O_NONBLOCK and O_ASYNC */
     struct bytes in;  /* unread from `in_from` on; for output, the unfinished line */
     size_t in_from;
     bool in_ended, out_ended;
@@ -86,7 +96,11 @@ struct object {
     uint32_t task;               /* OUTPUT: the one that it was created for, or 0 */
     bool has_assertions;         /* FILE: see output_is_for_assertions */
     uint64_t failures_seen;      /* FILE: of fsyncs */
-    int copy, reader;            /* FILE: descriptors of the simulator, or -1 */
+    int copy, reader;            /* FILE, INOTIFY: descriptors of the simulator, or -1 */
+    uint64_t file_device, file_inode; /* FIFO */
+    bool has_met;                     /* FIFO: its other side is open, or has been */
+    size_t last_bytes;                /* INOTIFY */
+    struct async async;
 };
 
 /* ---- processes and threads ---- */
@@ -219,11 +233,12 @@ struct thread {
         uint64_t futex_at, order;
         uint64_t mask_at; /* of the signal mask during the wait; 0: the usual one */
         uint64_t disk_tag;
-        int64_t result;    /* after the disk has responded */
-        size_t moved;      /* bytes that a blocking call has transferred */
-        uint32_t done;     /* the messages or requests of a batch that are complete */
-        uint64_t since_ns; /* from which the timeout of a batch counts */
-        bool got_rights;   /* Linux has executed a call that installs descriptors */
+        int64_t result;         /* after the disk has responded */
+        size_t moved;           /* bytes that a blocking call has transferred */
+        uint32_t done;          /* the messages or requests of a batch that are complete */
+        uint64_t since_ns;      /* from which the timeout of a batch counts */
+        struct object *opening; /* the end of a named pipe that waits for its other side */
+        bool got_rights;        /* Linux has executed a call that installs descriptors */
     } now;
 };
 
@@ -282,6 +297,7 @@ struct kernel {
     uint64_t unlocks;    /* calls that may have released a lock on a file */
     bool has_refused;    /* the call that is being handled */
     bool has_locks;
+    bool has_async;
     bool has_blocks; /* instrumented code has run */
     bool has_doomed;
     bool has_spinners;
@@ -331,6 +347,8 @@ void unsupported_supersede(struct kernel *kernel, int error);
 
 /* ---- schedule.c ---- */
 void schedule_run(struct kernel *kernel);
+/* Give it a step at this instant, because another program has made one of its threads ready. */
+void schedule_step(const struct kernel *kernel);
 struct thread *thread_make(struct process *process, struct kernel *kernel, struct tracee *tracee);
 void thread_drop(struct thread *thread);
 /* Its number for the program. That of a process is the one of its first thread. */
@@ -560,6 +578,11 @@ static inline size_t object_unread(const struct object *object)
 {
     return object->in.len - object->in_from;
 }
+/* Does Linux have the right file for the object's descriptors? */
+static inline bool object_has_file(const struct object *object)
+{
+    return object->kind == OBJECT_FILE || (object->kind == OBJECT_FIFO && object->inode == 0);
+}
 /* NULL if Linux handles the descriptor, or if it is not open. */
 struct object *descriptor_find(const struct thread *thread, int descriptor);
 bool descriptor_is_open(const struct thread *thread, int descriptor);
@@ -568,7 +591,15 @@ void descriptor_set(struct kernel *kernel, struct process *process, int descript
 /* Answer the call with a new descriptor for the object. `flags` may have O_CLOEXEC. */
 int64_t descriptor_open(struct thread *thread, struct object *object, int flags);
 
-/* ---- transfer.c, pipes.c, output.c ---- */
+/* ---- async.c ---- */
+/* Set or clear O_ASYNC. False if this kind of object cannot have it. */
+bool async_set(struct kernel *kernel, struct object *object, bool on);
+/* fcntl with F_SETOWN or F_SETOWN_EX. */
+int64_t async_set_owner(struct thread *thread, struct object *object);
+/* Send the signals for all changes since the last time. */
+void async_signal(struct kernel *kernel);
+
+/* ---- transfer.c, pipes.c, fifos.c, inotify.c, output.c ---- */
 /* The buffers of a call that reads or writes. */
 struct transfer {
     struct iovec parts[PARTS_MAX];
@@ -594,12 +625,23 @@ int64_t transfer_parts(const struct thread *thread, struct transfer *transfer, u
 void transfer_skip(struct transfer *transfer, size_t skipped);
 /* The next `len` bytes of the call in the scratch buffer; NULL for EFAULT. */
 const uint8_t *transfer_gather(struct thread *thread, const struct transfer *transfer, size_t len);
+/* Returns the writing end, whose peer is the other one. `flags` may have O_NONBLOCK. */
+struct object *pipe_make(struct kernel *kernel, int flags);
 uint32_t pipe_ready(const struct object *object);
 /* Send as much as fits, and return that number or -errno. */
 int64_t pipe_send(struct thread *thread, struct object *object, const struct transfer *transfer);
 void pipe_close(struct kernel *kernel, struct object *object);
 /* fcntl with F_GETPIPE_SZ or F_SETPIPE_SZ. */
 int64_t pipe_size(struct thread *thread, struct object *object, bool sets);
+uint32_t fifo_ready(const struct object *end);
+/* Touch the reading or the writing ends that have this peer. */
+void fifo_touch(struct kernel *kernel, const struct object *pipe, bool readers);
+void fifo_close(struct kernel *kernel, struct object *end);
+/* Queue the events that Linux has found since the last time. */
+void inotify_collect(struct kernel *kernel);
+/* Wake the other hosts that have events from a shared volume. */
+void inotify_notice_elsewhere(const struct kernel *kernel);
+int64_t inotify_read(struct thread *thread, struct object *object, const struct transfer *transfer);
 /* Does the descriptor look like a terminal to the thread? Any other output looks like a pipe. */
 bool output_is_terminal(const struct thread *thread, int descriptor);
 /* Append to the object's line, and report each line that is complete. */

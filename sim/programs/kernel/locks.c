@@ -12,16 +12,7 @@
 
 static bool shares_locks(const struct kernel *kernel)
 {
-    return kernel->has_locks && kernel->root != NULL &&
-           host_entry(kernel->setup->host, PART_SHARE)[0] != NULL;
-}
-
-static void wake_host(struct sim *sim, void *context, uint64_t process)
-{
-    (void)context;
-    if (sim_is_up(sim, (uint32_t)process)) {
-        sim_ask(sim, (uint32_t)process, PROGRAM_ASK_WAKE, (struct span){0});
-    }
+    return kernel->has_locks && places_have_shares(kernel);
 }
 
 static void notify_host(struct kernel *other)
@@ -37,7 +28,7 @@ static void notify_host(struct kernel *other)
     }
     if (waits) {
         threads_wake(other, NULL, THREAD_LOCK);
-        sim_schedule(other->run->sim, sim_now(other->run->sim), wake_host, NULL, other->number);
+        schedule_step(other);
     }
 }
 

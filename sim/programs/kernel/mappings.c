@@ -124,13 +124,10 @@ uint64_t mappings_write_back(struct kernel *kernel, uint64_t next_ns)
 /* From now on, the file can change without a system call. Returns `result` or CALL_GONE. */
 static int64_t mapping_watch(struct kernel *kernel, struct node *node, int64_t result)
 {
-    char path[PATH_BYTES];
-
     if (!list_empty(&node->watched) || node->name[0] == 0) {
         return result;
     }
-    (void)volume_path(kernel, node, path);
-    node->reader = openat(kernel->volume->root, path + 1, O_RDONLY | O_CLOEXEC);
+    node->reader = volume_open(kernel, node, O_RDONLY);
     if (node->reader < 0) {
         return kernel_fail(kernel, "has mapped a file that the simulator cannot open; make it "
                                    "readable, or raise the limit with `ulimit -n`");

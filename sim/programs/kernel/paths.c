@@ -82,9 +82,8 @@ static int64_t open_check(struct thread *thread, const struct place *place, int 
 
         return result != 0 ? result : place_check_new(thread, place);
     }
-    if ((flags & O_TMPFILE) == O_TMPFILE && (flags & O_ACCMODE) != O_RDONLY && place->on_disk) {
-        return unsupported_probe(thread, EOPNOTSUPP, "O_TMPFILE on the simulated disk",
-                                 "many file systems lack it");
+    if ((flags & O_TMPFILE) == O_TMPFILE) {
+        return volume_check(thread, place->node, true);
     }
     return (flags & O_TRUNC) != 0 ? volume_check_at(thread, SIM_AT_RESIZE, place->node, false)
                                   : volume_check_open(thread, place->node);
@@ -93,6 +92,7 @@ static int64_t open_check(struct thread *thread, const struct place *place, int 
 static int64_t open_in_tmpfs(struct thread *thread, const struct place *place, int flags)
 {
     struct kernel *kernel = thread->kernel;
+    const bool is_unnamed = (flags & O_TMPFILE) == O_TMPFILE;
     struct node *node = place->node;
     struct object *file;
     int64_t result = open_check(thread, place, flags);
@@ -101,11 +101,14 @@ static int64_t open_in_tmpfs(struct thread *thread, const struct place *place, i
         return result;
     }
     result = tracee_execute(thread->tracee);
-    if (result < 0 || (flags & O_TMPFILE) == O_TMPFILE) {
+    if (result < 0 || (is_unnamed && !place->on_disk)) {
         return result;
     }
-    /* A fixed file of the setup comes onto the disk when it is opened for writing. */
-    if (node == NULL || (place->on_disk && !node->on_disk && (flags & O_ACCMODE) != O_RDONLY)) {
+    if (is_unnamed) {
+        node = volume_create_unnamed(thread, place->dir, (int)result);
+    } else if (node == NULL ||
+               (place->on_disk && !node->on_disk && (flags & O_ACCMODE) != O_RDONLY)) {
+        /* A fixed file of the setup comes onto the disk when it is opened for writing. */
         node = volume_create(kernel, place);
     } else if ((flags & O_TRUNC) != 0) {
         volume_resize(kernel, node, 0);
@@ -126,6 +129,13 @@ static int64_t open_in_tmpfs(struct thread *thread, const struct place *place, i
     return result;
 }
 
+/* With other flags, Linux fails or does not really open a named pipe or device. */
+static bool can_open_special(int flags)
+{
+    return (flags & (O_PATH | O_DIRECTORY)) == 0 &&
+           (flags & (O_CREAT | O_EXCL)) != (O_CREAT | O_EXCL);
+}
+
 /* A read-only mount does not protect named pipes and devices. */
 static int64_t open_on_host(struct thread *thread, struct path path, const struct place *place,
                             int flags)
@@ -136,8 +146,9 @@ static int64_t open_on_host(struct thread *thread, struct path path, const struc
     if (path_begins(place->path, "/dev/")) {
         return open_device(thread, place, flags);
     }
-    if ((flags & O_ACCMODE) != O_RDONLY && place_stat(thread->kernel, place->path, &status) &&
-        !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode) && !S_ISLNK(status.st_mode)) {
+    if ((flags & O_ACCMODE) != O_RDONLY && can_open_special(flags) &&
+        place_stat(thread->kernel, place->path, &status) && !S_ISREG(status.st_mode) &&
+        !S_ISDIR(status.st_mode) && !S_ISLNK(status.st_mode)) {
         return kernel_refuse(thread->kernel, "a named pipe or device of the host",
                              "write to the standard output or below {data} instead");
     }
@@ -156,18 +167,33 @@ static int64_t open_on_host(struct thread *thread, struct path path, const struc
     return CALL_PASSES;
 }
 
+static bool opens_own_fifo(const struct kernel *kernel, const struct place *place, int flags,
+                           struct stat *status)
+{
+    return can_open_special(flags) && place_stat(kernel, place->path, status) &&
+           S_ISFIFO(status->st_mode) &&
+           (kernel->root != NULL || tracer_owns_device(kernel->tracer, status->st_dev));
+}
+
 static int64_t open_path(struct thread *thread, struct path path, int flags)
 {
     struct place place;
+    struct stat status;
     int64_t result;
 
     if ((flags & O_PATH) != 0) { /* open(2): the other flags are ignored */
         flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
     }
     path.follows = (flags & O_NOFOLLOW) == 0 && (flags & (O_CREAT | O_EXCL)) != (O_CREAT | O_EXCL);
+    if (thread->now.opening != NULL) {
+        return fifo_continue_open(thread, path, flags);
+    }
     result = place_find(thread, path, &place);
     if (result != 0) {
         return result;
+    }
+    if (opens_own_fifo(thread->kernel, &place, flags, &status)) {
+        return fifo_open(thread, &place, &status, flags);
     }
     if (place.folder != NULL) {
         return open_in_tmpfs(thread, &place, flags);
@@ -294,13 +320,19 @@ static int64_t create_at(struct thread *thread, const struct place *place,
     return result;
 }
 
+bool paths_permit(const struct thread *thread, const struct stat *file, mode_t bit)
+{
+    const uint32_t user = tracee_get_ids(thread->tracee).user;
+
+    return user == 0 || (file->st_mode & (user == file->st_uid ? bit << 6 : bit << 3 | bit)) != 0;
+}
+
 /* The sockets of the host are out of reach. Of the permissions, only the file's own are checked. */
 int64_t paths_find_socket(struct thread *thread, uint64_t at, bool creates, struct stat *status)
 {
     const struct tracee_call call = {SYS_mknod, {at, S_IFSOCK | 0777}};
     struct place place;
     int64_t result = place_find_changed(thread, (struct path){AT_FDCWD, at, !creates}, &place);
-    uint32_t user;
 
     if (result == 0 && creates) {
         result = create_at(thread, &place, &call);
@@ -317,10 +349,7 @@ int64_t paths_find_socket(struct thread *thread, uint64_t at, bool creates, stru
     if (result != 0) {
         return result;
     }
-    user = tracee_get_ids(thread->tracee).user;
-    return creates || user == 0 || (status->st_mode & (user == status->st_uid ? 0200 : 022)) != 0
-               ? 0
-               : -EACCES;
+    return creates || paths_permit(thread, status, S_IWOTH) ? 0 : -EACCES;
 }
 
 static int64_t create_path(struct thread *thread, struct path path)
@@ -342,6 +371,25 @@ HANDLER(mkdir)
 HANDLER(mkdirat)
 {
     return create_path(thread, path_in_folder(thread, 0, false));
+}
+
+static int64_t create_special(struct thread *thread, struct path path, mode_t mode)
+{
+    if (S_ISCHR(mode) || S_ISBLK(mode)) {
+        return unsupported(thread, EPERM, SIM_REFUSED_CALL "mknod",
+                           "configure it not to create devices");
+    }
+    return create_path(thread, path);
+}
+
+HANDLER(mknod)
+{
+    return create_special(thread, path_plain(thread, 0, false), (mode_t)arg(thread, 1));
+}
+
+HANDLER(mknodat)
+{
+    return create_special(thread, path_in_folder(thread, 0, false), (mode_t)arg(thread, 2));
 }
 
 static int64_t remove_path(struct thread *thread, struct path path, int flags)
@@ -407,17 +455,20 @@ static int64_t rename_path(struct thread *thread, struct path old, struct path n
     if (is_mount_point(&from) || is_mount_point(&to)) {
         return -EBUSY;
     }
-    if (from.on_disk && (flags & (RENAME_EXCHANGE | RENAME_WHITEOUT)) != 0) {
-        return unsupported(thread, EINVAL, "RENAME_EXCHANGE or RENAME_WHITEOUT of a data file",
-                           NO_ADVICE);
+    if (from.on_disk && (flags & RENAME_WHITEOUT) != 0) {
+        return unsupported(thread, EINVAL, "RENAME_WHITEOUT of a data file", NO_ADVICE);
     }
     result = place_check_length(thread, &to, from.node);
+    if (result == 0 && (flags & RENAME_EXCHANGE) != 0) {
+        result = place_check_length(thread, &from, to.node);
+    }
     if (result != 0) {
         return result;
     }
     result = execute_on(thread, from.node, SIM_AT_REPLACE, to.name);
-    if (result == 0 && (flags & RENAME_EXCHANGE) == 0) {
-        volume_rename(thread->kernel, &from, &to);
+    if (result == 0) {
+        ((flags & RENAME_EXCHANGE) != 0 ? volume_exchange : volume_rename)(thread->kernel, &from,
+                                                                           &to);
     }
     return result;
 }
@@ -443,11 +494,33 @@ HANDLER(renameat2)
 
 /* ---- links ---- */
 
-static int64_t link_path(struct thread *thread, struct path old, struct path new)
+/* A descriptor, or its link in /proc, can name a file that has no path. */
+static int64_t link_find_source(struct thread *thread, struct path path, int flags,
+                                struct place *place)
+{
+    const struct object *file = NULL;
+    const int64_t result = place_find(thread, path, place);
+
+    if (result == 0 && path_is_descriptor(thread, path, flags)) {
+        file = descriptor_find(thread, path.folder);
+    } else if (result == 0 && path.follows && proc_contains(place->path)) {
+        const struct proc_node link = proc_find(thread, place->path);
+
+        file = proc_object(&link);
+    }
+    if (file != NULL && file->kind == OBJECT_FILE) {
+        place->node = file->node;
+        place->on_disk = file->node->on_disk;
+        place->dir = file->node->dir;
+    }
+    return result;
+}
+
+static int64_t link_path(struct thread *thread, struct path old, struct path new, int flags)
 {
     struct place from;
     struct place to;
-    int64_t result = place_find(thread, old, &from);
+    int64_t result = link_find_source(thread, old, flags, &from);
 
     if (result != 0) {
         return result;
@@ -480,14 +553,16 @@ static int64_t link_path(struct thread *thread, struct path old, struct path new
 
 HANDLER(link)
 {
-    return link_path(thread, path_plain(thread, 0, false), path_plain(thread, 1, false));
+    return link_path(thread, path_plain(thread, 0, false), path_plain(thread, 1, false), 0);
 }
 
 HANDLER(linkat)
 {
-    const bool follows = (arg_int(thread, 4) & AT_SYMLINK_FOLLOW) != 0;
+    const int flags = arg_int(thread, 4);
+    const bool follows = (flags & AT_SYMLINK_FOLLOW) != 0;
 
-    return link_path(thread, path_in_folder(thread, 0, follows), path_in_folder(thread, 2, false));
+    return link_path(thread, path_in_folder(thread, 0, follows), path_in_folder(thread, 2, false),
+                     flags);
 }
 
 HANDLER(symlink)

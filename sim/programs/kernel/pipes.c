@@ -90,10 +90,22 @@ int64_t pipe_size(struct thread *thread, struct object *object, bool sets)
     return capacity;
 }
 
+struct object *pipe_make(struct kernel *kernel, int flags)
+{
+    struct object *reader = object_make(kernel, OBJECT_PIPE, O_RDONLY | (flags & O_NONBLOCK));
+    struct object *writer = object_make(kernel, OBJECT_PIPE, O_WRONLY | (flags & O_NONBLOCK));
+
+    reader->capacity = PIPE_BYTES;
+    writer->capacity = PIPE_BYTES;
+    reader->peer = writer;
+    writer->peer = reader;
+    return writer;
+}
+
 static int64_t pipe_open(struct thread *thread, int flags, uint64_t at)
 {
     struct kernel *kernel = thread->kernel;
-    struct object *ends[2];
+    struct object *writer;
     int numbers[2];
     int64_t result;
 
@@ -102,14 +114,9 @@ static int64_t pipe_open(struct thread *thread, int flags, uint64_t at)
     if (result != 0 || !tracee_read(thread->tracee, at, numbers, sizeof(numbers))) {
         return result;
     }
-    for (int i = 0; i < 2; i++) {
-        ends[i] = object_make(kernel, OBJECT_PIPE, i == 0 ? O_RDONLY : O_WRONLY);
-        ends[i]->flags |= flags & O_NONBLOCK;
-        ends[i]->capacity = PIPE_BYTES;
-        descriptor_set(kernel, thread->process, numbers[i], ends[i]);
-    }
-    ends[0]->peer = ends[1];
-    ends[1]->peer = ends[0];
+    writer = pipe_make(kernel, flags);
+    descriptor_set(kernel, thread->process, numbers[0], writer->peer);
+    descriptor_set(kernel, thread->process, numbers[1], writer);
     return 0;
 }
 

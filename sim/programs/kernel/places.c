@@ -36,6 +36,14 @@ struct path path_in_folder(const struct thread *thread, uint32_t nth, bool follo
         .folder = arg_int(thread, nth), .at = arg(thread, nth + 1), .follows = follows};
 }
 
+bool path_is_descriptor(const struct thread *thread, struct path path, int flags)
+{
+    char first = 0;
+
+    return (flags & AT_EMPTY_PATH) != 0 && path.folder != AT_FDCWD &&
+           (path.at == 0 || (tracee_read(thread->tracee, path.at, &first, 1) && first == 0));
+}
+
 bool place_stat(const struct kernel *kernel, const char *path, struct stat *status)
 {
     return fstatat(kernel->volume->root, path + strspn(path, "/"), status,
@@ -55,6 +63,38 @@ static const char *name_on_disk(const struct kernel *kernel, const char *path, e
         }
     }
     return NULL;
+}
+
+bool places_have_shares(const struct kernel *kernel)
+{
+    return kernel->root != NULL && host_entry(kernel->setup->host, PART_SHARE)[0] != NULL;
+}
+
+/* The number of the mount that has the file; 0 if there is no such file. */
+static uint64_t mount_of(const struct kernel *kernel, const char *path)
+{
+    const int file = root_open(kernel->volume->root, path, O_PATH);
+    struct statx status = {0};
+
+    if (file >= 0) {
+        (void)statx(file, "", AT_EMPTY_PATH, STATX_MNT_ID, &status);
+        close(file);
+    }
+    return status.stx_mnt_id;
+}
+
+bool place_is_shared(const struct kernel *kernel, const char *path)
+{
+    if (!places_have_shares(kernel)) {
+        return false;
+    }
+    for (const char *const *pair = host_entry(kernel->setup->host, PART_SHARE); *pair != NULL;
+         pair += 2) {
+        if (mount_of(kernel, pair[1]) == mount_of(kernel, path)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- links ---- */

@@ -14,6 +14,10 @@ static uint32_t polling_plain_events(const struct object *object)
         return connection_ready(object);
     case OBJECT_PIPE:
         return pipe_ready(object);
+    case OBJECT_FIFO:
+        return fifo_ready(object);
+    case OBJECT_INOTIFY:
+        return object->count > 0 ? POLLIN : 0;
     case OBJECT_EVENT:
         return (object->count > 0 ? POLLIN : 0) | (object->count < EVENT_FULL ? POLLOUT : 0);
     case OBJECT_TIMER:

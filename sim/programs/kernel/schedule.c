@@ -48,6 +48,9 @@ void thread_drop(struct thread *thread)
     struct kernel *kernel = thread->kernel;
 
     thread_unwatch(thread);
+    if (thread->now.opening != NULL) {
+        object_release(kernel, thread->now.opening);
+    }
     kernel->current = kernel->current == thread ? NULL : kernel->current;
     kernel->urgent = kernel->urgent == thread ? NULL : kernel->urgent;
     list_take(&thread->link);
@@ -211,6 +214,8 @@ static uint64_t schedule_wake(struct kernel *kernel, uint64_t *next_ns)
     uint64_t ready = 0;
 
     *next_ns = mappings_write_back(kernel, connection_retry(kernel, timers_fire(kernel)));
+    inotify_collect(kernel);
+    async_signal(kernel);
     for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
         struct thread *thread = LIST_ITEM(at, struct thread, link);
 
@@ -327,6 +332,8 @@ static bool thread_answer(struct thread *thread)
         stalls_offer(thread);
     }
     memset(&thread->now, 0, sizeof(thread->now));
+    inotify_collect(kernel);
+    async_signal(kernel); /* as on Linux, before the call that has caused it returns */
     return thread_can_run(thread);
 }
 
@@ -426,7 +433,7 @@ static void thread_take_turn(struct thread *thread)
     }
 }
 
-void schedule_run(struct kernel *kernel)
+static void schedule_threads(struct kernel *kernel)
 {
     while (!kernel->over) {
         uint64_t next_ns;
@@ -454,4 +461,23 @@ void schedule_run(struct kernel *kernel)
         kernel->current = thread;
         thread_take_turn(thread);
     }
+}
+
+void schedule_run(struct kernel *kernel)
+{
+    schedule_threads(kernel);
+    inotify_notice_elsewhere(kernel);
+}
+
+static void wake_host(struct sim *sim, void *context, uint64_t process)
+{
+    (void)context;
+    if (sim_is_up(sim, (uint32_t)process)) {
+        sim_ask(sim, (uint32_t)process, PROGRAM_ASK_WAKE, (struct span){0});
+    }
+}
+
+void schedule_step(const struct kernel *kernel)
+{
+    sim_schedule(kernel->run->sim, sim_now(kernel->run->sim), wake_host, NULL, kernel->number);
 }

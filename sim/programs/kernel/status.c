@@ -36,7 +36,7 @@ static int64_t stat_object(const struct thread *thread, const struct object *obj
     if (terminal) {
         stat_terminal(&status);
     } else if (object->socket != NULL || object->kind == OBJECT_PIPE ||
-               object->kind == OBJECT_OUTPUT) {
+               object->kind == OBJECT_FIFO || object->kind == OBJECT_OUTPUT) {
         status.st_mode |= object->socket != NULL ? S_IFSOCK : S_IFIFO;
         status.st_ino = object->inode;
     } else if (object->kind == OBJECT_RANDOM) {
@@ -105,7 +105,7 @@ static int64_t stat_into(struct thread *thread, const struct thread *owner, int 
     if (object != NULL && object->kind == OBJECT_PROC) {
         return proc_stat(thread, proc_path(object), at);
     }
-    if (object != NULL && object->kind != OBJECT_FILE) {
+    if (object != NULL && !object_has_file(object)) {
         return stat_object(thread, object, terminal, at);
     }
     result = tracee_execute(thread->tracee);
@@ -122,15 +122,6 @@ static int64_t stat_into(struct thread *thread, const struct thread *owner, int 
         stat_terminal(&status);
     }
     return thread_put(thread, at, &status, sizeof(status));
-}
-
-/* With AT_EMPTY_PATH, an empty path stands for the descriptor itself. */
-static bool path_is_descriptor(const struct thread *thread, struct path path, int flags)
-{
-    char first = 0;
-
-    return (flags & AT_EMPTY_PATH) != 0 && path.folder != AT_FDCWD &&
-           (path.at == 0 || (tracee_read(thread->tracee, path.at, &first, 1) && first == 0));
 }
 
 static int64_t stat_path(struct thread *thread, struct path path, uint64_t at)

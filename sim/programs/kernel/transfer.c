@@ -165,6 +165,18 @@ static int64_t stream_receive(struct thread *thread, struct object *object,
     return result;
 }
 
+static int64_t fifo_transfer(struct thread *thread, const struct object *end,
+                             const struct transfer *transfer)
+{
+    const int64_t result = transfer->writes ? pipe_send(thread, end->peer, transfer)
+                                            : stream_receive(thread, end->peer->peer, transfer);
+
+    if (result > 0) {
+        fifo_touch(thread->kernel, end->peer, transfer->writes);
+    }
+    return result;
+}
+
 static int64_t counter_transfer(struct thread *thread, struct object *object,
                                 const struct transfer *transfer)
 {
@@ -224,6 +236,10 @@ static int64_t transfer_try(struct thread *thread, struct object *object, struct
     case OBJECT_PIPE:
         return transfer->writes ? pipe_send(thread, object, transfer)
                                 : stream_receive(thread, object, transfer);
+    case OBJECT_FIFO:
+        return fifo_transfer(thread, object, transfer);
+    case OBJECT_INOTIFY:
+        return inotify_read(thread, object, transfer);
     case OBJECT_EVENT:
     case OBJECT_TIMER:
         return counter_transfer(thread, object, transfer);
@@ -376,7 +392,7 @@ int64_t transfer_answer(struct thread *thread)
         return 0;
     }
     if (transfer.len == 0 && call == SYS_read &&
-        (object->socket != NULL || object->kind == OBJECT_PIPE)) {
+        (object->socket != NULL || object->kind == OBJECT_PIPE || object->kind == OBJECT_FIFO)) {
         return 0;
     }
     result = transfer_check_flags(thread, object, &transfer);

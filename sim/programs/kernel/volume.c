@@ -2,6 +2,7 @@
  *
  * Each start fills the tmpfs from the simulated disk, so the program sees what a crash or a
  * corruption has left. */
+#define _GNU_SOURCE
 #include "sim/programs/kernel/volume.h"
 
 #include "base/array.h"
@@ -11,6 +12,8 @@
 #include "sim/programs/layer/layer.h"
 #include "sim/world/cached.h"
 
+#include <fcntl.h>
+#include <stdio.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -40,6 +43,7 @@ static struct node *node_make(struct kernel *kernel)
 
     node->status = (struct sim_file_status){
         .accessed_ns = start_ns, .modified_ns = start_ns, .changed_ns = start_ns};
+    node->unnamed = -1;
     list_init(&node->watched);
     list_push(&kernel->volume->nodes, &node->link);
     return node;
@@ -47,6 +51,9 @@ static struct node *node_make(struct kernel *kernel)
 
 static void node_free(struct kernel *kernel, struct node *node)
 {
+    if (node->unnamed >= 0) {
+        close(node->unnamed);
+    }
     mapping_forget(node);
     list_take(&node->link);
     kernel_put(kernel, node, sizeof(*node));
@@ -80,6 +87,25 @@ struct span volume_path(const struct kernel *kernel, const struct node *node, ch
     return span_make(path, text.len + 1);
 }
 
+static int reopen(int descriptor, int flags)
+{
+    char path[40];
+
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", descriptor);
+    return open(path, flags | O_CLOEXEC);
+}
+
+int volume_open(const struct kernel *kernel, const struct node *node, int flags)
+{
+    char path[PATH_BYTES];
+
+    if (node->unnamed >= 0) {
+        return reopen(node->unnamed, flags);
+    }
+    (void)volume_path(kernel, node, path);
+    return openat(kernel->volume->root, path + 1, flags | O_CLOEXEC);
+}
+
 struct node *volume_find(const struct kernel *kernel, dev_t device, uint64_t inode)
 {
     return device == kernel->volume->device ? map_find(&kernel->volume->by_inode, inode) : NULL;
@@ -96,10 +122,13 @@ struct node *volume_get(struct kernel *kernel, const struct stat *status)
     return node;
 }
 
+static void volume_emit(struct kernel *kernel, const struct node *node, struct effect effect);
+
 void volume_release(struct kernel *kernel, struct node *node)
 {
     ENSURE(node->users > 0);
     if (--node->users == 0 && node->removed) {
+        volume_emit(kernel, node, (struct effect){.kind = FX_REMOVE}); /* if it was never linked */
         (void)map_take(&kernel->volume->by_inode, node->inode);
         node_free(kernel, node);
     }
@@ -159,6 +188,7 @@ void volume_boot(struct kernel *kernel, struct bytes *files)
     list_init(&volume->nodes);
     list_init(&volume->syncs);
     list_init(&volume->watched);
+    list_init(&volume->inotifies);
     map_init(&volume->by_inode, &kernel->heap.mem, 0);
     volume->last_number = sim_disk_mount(sim, kernel->number);
     volume->lost_pages_fail = !kernel_has_quirk(kernel, QUIRK_READABLE_LOST_PAGES) &&
@@ -300,7 +330,8 @@ void volume_set_status(struct kernel *kernel, struct node *node)
         if (strcmp(node->name, SIM_ROOT) == 0) { /* "." would need the permission to search it */
             *strrchr(path, '/') = 0;
         }
-        if (place_stat(kernel, path, &status)) {
+        if (node->unnamed >= 0 ? fstat(node->unnamed, &status) == 0
+                               : place_stat(kernel, path, &status)) {
             volume_take_status(&node->status, &status);
         }
         volume_emit_status(kernel, node, SIM_SET_STATUS, 0);
@@ -346,6 +377,47 @@ struct node *volume_create(struct kernel *kernel, const struct place *place)
     return node;
 }
 
+struct node *volume_create_unnamed(struct thread *thread, enum file_dir dir, int descriptor)
+{
+    struct kernel *kernel = thread->kernel;
+    const int copy = tracee_borrow(thread->tracee, descriptor);
+    const int own = reopen(copy, O_PATH); /* the copy would keep the program's locks */
+    char name[32];
+    struct stat status;
+    struct node *node;
+
+    if (copy >= 0) {
+        close(copy);
+    }
+    if (own < 0 || fstat(own, &status) != 0) {
+        (void)kernel_fail(kernel, TOO_MANY_FILES);
+        return NULL;
+    }
+    node = volume_get(kernel, &status);
+    ENSURE(node != NULL);
+    node->unnamed = own;
+    node->removed = true;
+    volume_touch(kernel, node);
+    volume_take_status(&node->status, &status);
+    node->status.accessed_ns = node->status.modified_ns;
+    node->status.number = ++kernel->volume->last_number;
+    snprintf(name, sizeof(name), SIM_UNNAMED "%llu", (unsigned long long)node->status.number);
+    node_set_name(node, dir, span_text(name), false);
+    volume_emit_status(kernel, node, SIM_SET_NEW, 0);
+    return node;
+}
+
+/* The first name of an unnamed file takes the place of the one that only the disk knows. */
+static void node_take_first_name(struct kernel *kernel, struct node *node, struct node *further)
+{
+    volume_emit(kernel, node, (struct effect){.kind = FX_REMOVE});
+    memcpy(node->name, further->name, NAME_BYTES);
+    node_free(kernel, further);
+    close(node->unnamed);
+    node->unnamed = -1;
+    node->removed = false;
+}
+
 void volume_link(struct kernel *kernel, struct node *node, const struct place *place)
 {
     volume_touch(kernel, place->folder);
@@ -357,6 +429,9 @@ void volume_link(struct kernel *kernel, struct node *node, const struct place *p
         further->original = node;
         further->status = node->status;
         volume_emit_status(kernel, further, SIM_SET_LINK, 0);
+        if (node->unnamed >= 0) {
+            node_take_first_name(kernel, node, further);
+        }
     }
 }
 
@@ -474,6 +549,40 @@ void volume_rename(struct kernel *kernel, const struct place *from, const struct
     if (is_folder(&old)) {
         volume_rename_content(kernel, &old, node->name);
     }
+}
+
+/* Rename the node, and the content of a folder, without an effect. */
+static void node_move(struct kernel *kernel, struct node *node, const char *name)
+{
+    const struct node old = *node;
+
+    node_set_name(node, old.dir, span_text(name), is_folder(&old));
+    if (is_folder(&old)) {
+        volume_rename_content(kernel, &old, node->name);
+    }
+}
+
+void volume_exchange(struct kernel *kernel, const struct place *one, const struct place *other)
+{
+    if (one->node == other->node) {
+        return;
+    }
+    volume_touch(kernel, one->folder);
+    volume_touch(kernel, other->folder);
+    one->node->status.changed_ns = volume_now_ns(kernel);
+    other->node->status.changed_ns = volume_now_ns(kernel);
+    if (!one->on_disk) {
+        return;
+    }
+    (void)node_swap_name(kernel, one->node, one);
+    (void)node_swap_name(kernel, other->node, other);
+    volume_emit(kernel, one->node,
+                (struct effect){.kind = FX_RENAME,
+                                .a = SIM_RENAME_EXCHANGE,
+                                .bytes = span_text(other->node->name)});
+    node_move(kernel, one->node, is_folder(one->node) ? "/" : "/x"); /* no name begins like these */
+    node_move(kernel, other->node, one->name);
+    node_move(kernel, one->node, other->name);
 }
 
 /* ---- content ---- */

@@ -17,6 +17,8 @@
 #define PRIVATE_DEVICE 1u /* for stat; each enum file_dir is one of the next devices */
 #define SECTOR_BYTES   512u
 #define HOLE_BYTES_MAX (1ull << 30) /* before data: the simulated disk stores those zeros */
+#define TOO_MANY_FILES \
+    "has more open files than the simulator may have; raise the limit with `ulimit -n`"
 
 /* A file or folder of the tmpfs. If it is not on the simulated disk, only its times count. */
 struct node {
@@ -25,6 +27,7 @@ struct node {
     bool on_disk, removed;
     enum file_dir dir;
     char name[NAME_BYTES]; /* on the disk, with a slash after a folder; empty if it has none */
+    int unnamed; /* O_TMPFILE: an O_PATH descriptor of the simulator, until it is linked; else -1 */
     struct node *original; /* if this is only a further name of that file; else NULL */
     struct sim_file_status status;
     uint64_t stored; /* its length without trailing zeros (sim/world/program.h) */
@@ -42,7 +45,11 @@ struct volume {
     int root;     /* a descriptor of the simulator for the program's "/" */
     dev_t device; /* of the tmpfs */
     struct list nodes, syncs, watched;
-    uint64_t collect_ns; /* when the watched nodes are compared next */
+    struct list inotifies;
+    struct {
+        uint32_t count, real[2]; /* the last two, with the newest first */
+    } cookies;                   /* of renames, in their events */
+    uint64_t collect_ns;         /* when the watched nodes are compared next */
     struct map by_inode;
     uint64_t last_number;
     bool fills_blocks;    /* as on ext4, a full disk takes the rest of a file's last block */
@@ -61,6 +68,8 @@ struct path {
 struct path path_plain(const struct thread *thread, uint32_t nth, bool follows);
 /* The folder is argument `nth`, and the path follows it. */
 struct path path_in_folder(const struct thread *thread, uint32_t nth, bool follows);
+/* With AT_EMPTY_PATH, an empty path stands for the descriptor itself. */
+bool path_is_descriptor(const struct thread *thread, struct path path, int flags);
 /* Where a path leads, if Linux accepts it. */
 struct place {
     char path[PATH_BYTES]; /* absolute, and without links */
@@ -85,10 +94,21 @@ int64_t place_execute(struct thread *thread, const struct place *place,
                       const struct tracee_call *call);
 /* `path` is absolute, and has no links before its last part. */
 bool place_stat(const struct kernel *kernel, const char *path, struct stat *status);
+/* Does the host share volumes with others, and is this absolute path on one of them? */
+bool places_have_shares(const struct kernel *kernel);
+bool place_is_shared(const struct kernel *kernel, const char *path);
 static inline bool path_begins(const char *path, const char *start)
 {
     return strncmp(path, start, strlen(start)) == 0;
 }
+
+/* ---- paths.c, fifos.c ---- */
+/* May the thread use the file? `bit` is S_IROTH or S_IWOTH. Every group counts as its own. */
+bool paths_permit(const struct thread *thread, const struct stat *file, mode_t bit);
+/* Handle a call that opens a named pipe: at first, and while thread->now.opening is set. */
+int64_t fifo_open(struct thread *thread, const struct place *place, const struct stat *file,
+                  int flags);
+int64_t fifo_continue_open(struct thread *thread, struct path path, int flags);
 
 /* ---- volume.c ---- */
 /* NULL if the inode is outside the tmpfs, or if nothing has happened to it. */
@@ -98,6 +118,8 @@ struct node *volume_get(struct kernel *kernel, const struct stat *status);
 /* The absolute path of a node that has a name on the disk, with its final zero. */
 struct span volume_path(const struct kernel *kernel, const struct node *node,
                         char path[PATH_BYTES]);
+/* Open that file, or an unnamed one, for the simulator. -1 on failure. */
+int volume_open(const struct kernel *kernel, const struct node *node, int flags);
 /* The program learns the content of the node. */
 void volume_note_read(const struct kernel *kernel, const struct node *node);
 /* The leading bytes of the file that have their space on the disk. */
@@ -110,10 +132,13 @@ bool volume_fits(const struct kernel *kernel, const struct node *node, const str
 
 /* Linux has made these changes. */
 struct node *volume_create(struct kernel *kernel, const struct place *place);
+/* O_TMPFILE on the simulated disk. Both return NULL after kernel_fail. */
+struct node *volume_create_unnamed(struct thread *thread, enum file_dir dir, int descriptor);
 /* `node` may be NULL outside the simulated disk. */
 void volume_link(struct kernel *kernel, struct node *node, const struct place *place);
 void volume_remove(struct kernel *kernel, const struct place *place);
 void volume_rename(struct kernel *kernel, const struct place *from, const struct place *to);
+void volume_exchange(struct kernel *kernel, const struct place *one, const struct place *other);
 /* `same` leading bytes were in the file already. */
 void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, struct span bytes,
                   size_t same);

@@ -6,7 +6,9 @@
 
 #include "base/ensure.h"
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "sim/world/disk/journal.h"
+#include "sim/world/disk/unnamed.h"
 #include "sim/world/file_events.h"
 
 /* With its defaults, Linux has written data back after about 30 s (vm.dirty_expire_centisecs), and
@@ -21,6 +23,7 @@ struct sim_cache *sim_cache_of(struct sim *sim, struct sim_store *disk)
     if (disk->cache == NULL) {
         disk->cache = sim_get_zero(sim, sizeof(*disk->cache));
         sim_entries_init(sim, disk->cache);
+        ring_init(&disk->cache->unnamed, sim->mem, sizeof(struct sim_file *));
         for (uint32_t dir = 0; dir < DEVICES; dir++) {
             disk->cache->roots[dir] = sim_file_make(sim, (enum file_dir)dir, span_text(SIM_ROOT));
             disk->cache->roots[dir]->refs++;
@@ -82,15 +85,24 @@ void sim_inode_free(struct sim *sim, struct sim_inode *inode)
     sim_put(sim, inode, sizeof(*inode));
 }
 
+static bool is_unnamed(struct span name)
+{
+    return span_has_prefix(name, SIM_UNNAMED);
+}
+
 static struct sim_file *cache_find(struct sim_store *disk, enum file_dir dir, struct span name)
 {
+    if (is_unnamed(name)) {
+        return unnamed_find(disk->cache, name);
+    }
     return span_is(name, SIM_ROOT) ? disk->cache->roots[dir] : sim_file_find(disk, dir, name);
 }
 
 static struct sim_file *cache_find_number(const struct sim_store *disk, uint64_t number)
 {
-    for (uint32_t i = 0; i < disk->count; i++) {
-        struct sim_file *file = sim_file_original(disk->files[i]);
+    for (uint64_t i = 0; i < disk->count + ring_count(&disk->cache->unnamed); i++) {
+        struct sim_file *file = i < disk->count ? sim_file_original(disk->files[i])
+                                                : unnamed_at(disk->cache, i - disk->count);
 
         if (file != NULL && file->inode != NULL && file->inode->status.number == number) {
             return file;
@@ -511,7 +523,11 @@ static struct sim_file *cache_create(struct sim *sim, struct sim_store *disk,
     } else if (other != NULL) { /* a scenario has put it there behind the program's back */
         other->inode->status.number |= 1ull << 40;
     }
-    sim_entries_create(sim, disk, file, now_ns);
+    if (is_unnamed(effect->name)) {
+        unnamed_add(sim, disk->cache, file);
+    } else {
+        sim_entries_create(sim, disk, file, now_ns);
+    }
     return file;
 }
 
@@ -556,13 +572,21 @@ static void cache_relink(struct sim *sim, struct sim_process *p, const struct ef
                                  .no_barrier = 1,
                                  .name = effect->bytes,
                                  .bytes = span_make(file->at, file->size)};
+    const int64_t now_ns = sim_disk_time_ns(sim, p->index);
+    struct sim_file *other;
 
     ENSURE((effect->kind == FX_REMOVE) == (effect->bytes.len == 0));
     if (effect->kind == FX_RENAME && !cache_is_folder(effect->name) &&
         !sim_allow(sim, p, SIM_AT_REPLACE, &shown)) {
         return;
     }
-    sim_entries_relink(sim, &p->disk, file, effect->bytes, sim_disk_time_ns(sim, p->index));
+    if (is_unnamed(effect->name)) {
+        unnamed_remove(sim, p->disk.cache, file);
+    } else if (effect->a != SIM_RENAME_EXCHANGE) {
+        sim_entries_relink(sim, &p->disk, file, effect->bytes, now_ns);
+    } else if ((other = sim_file_find(&p->disk, file->dir, effect->bytes)) != NULL) {
+        sim_entries_exchange(sim, &p->disk, file, other, now_ns);
+    }
 }
 
 static void cache_write_back_names(struct sim *sim, struct sim_store *disk)
@@ -584,7 +608,7 @@ void sim_disk_write_back(struct sim *sim, uint32_t process)
 
 static void cache_tell_change(struct sim *sim, struct sim_process *p, const struct effect *effect)
 {
-    if (cache_is_folder(effect->name)) {
+    if (cache_is_folder(effect->name) || is_unnamed(effect->name)) {
         return;
     }
     if (effect->kind == FX_REMOVE) {
@@ -707,6 +731,9 @@ void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
     struct sim_store *disk = &p->disk;
 
     (void)sim_cache_of(sim, disk);
+    while (unnamed_at(disk->cache, 0) != NULL) {
+        unnamed_remove(sim, disk->cache, unnamed_at(disk->cache, 0));
+    }
     cache_write_back_names(sim, disk);
     if (kind == SIM_POWER) {
         disk->cache->power_losses++;

@@ -15,6 +15,7 @@ struct change {
     uint64_t write_mark; /* of a change of the length: file->writes.tail after it; else 0 */
     bool kept;
     bool from_kept, to_kept; /* with `kept`: nothing of the old state of that entry remains */
+    bool exchanges;          /* `replaced` has got the entry `from` */
     struct sim_file *file;
     struct sim_file *replaced; /* the file that had the entry `to`, or NULL */
     struct entry from, to;

@@ -163,6 +163,36 @@ void sim_entries_relink(struct sim *sim, struct sim_store *disk, struct sim_file
     entries_rename(sim, disk, file, name);
 }
 
+/* The file takes this path, but only a folder gets a slash at its end. */
+static void entries_move(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                         struct span path)
+{
+    char buffer[SIM_FILE_NAME_MAX + 2];
+    struct text text;
+
+    text_init(&text, buffer, sizeof(buffer));
+    text_span(&text, span_make(path.at, path.len - (cache_is_folder(path) ? 1 : 0)));
+    text_str(&text, is_folder(file) ? "/" : "");
+    entries_rename(sim, disk, file, span_text(buffer));
+}
+
+void sim_entries_exchange(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                          struct sim_file *other, int64_t now_ns)
+{
+    const struct sim_file old[] = {*file, *other};
+    struct change change = {.exchanges = true,
+                            .file = file,
+                            .replaced = other,
+                            .from = entry_at(sim, disk, file->dir, file_path(file)),
+                            .to = entry_at(sim, disk, file->dir, file_path(other))};
+
+    sim_inode_of(sim, disk, sim_file_original(other))->status.changed_ns = now_ns;
+    change_record(sim, disk, &change, now_ns);
+    entries_rename(sim, disk, file, span_text(is_folder(file) ? "/" : "/x")); /* never in use */
+    entries_move(sim, disk, other, file_path(&old[0]));
+    entries_move(sim, disk, file, file_path(&old[1]));
+}
+
 void sim_entries_set_status(struct sim *sim, struct sim_store *disk, struct sim_file *file,
                             const struct sim_file_status *status)
 {
@@ -207,6 +237,11 @@ static bool change_is_needed(const struct sim_cache *cache, const struct change 
     if (is_of_status(change)) {
         return inode->status_pass == cache->pass;
     }
+    if (change->exchanges &&
+        (sim_file_original(change->replaced)->inode->entry_pass == cache->pass ||
+         change->to.folder->inode->content_pass == cache->pass)) {
+        return true;
+    }
     return inode->entry_pass == cache->pass ||
            (change->from.folder != NULL && change->from.folder->inode->content_pass == cache->pass);
 }
@@ -248,7 +283,10 @@ static void change_need_earlier(const struct sim_cache *cache, struct ring *chan
         need_new_folder(cache, change->to.folder); /* only that of its latest name */
         change->file->inode->name_pass = cache->pass;
     }
-    if (removed != NULL) { /* a folder was empty by then */
+    if (change->exchanges && !journal_is_posix(cache)) {
+        need_new_folder(cache, change->from.folder);
+    }
+    if (removed != NULL && !change->exchanges) { /* a folder was empty by then */
         removed->inode->content_pass = cache->pass;
     }
     if (change->to.folder != NULL && change->replaced == NULL) {
@@ -260,7 +298,8 @@ static void change_need_earlier(const struct sim_cache *cache, struct ring *chan
 static bool moves_folder(const struct change *change)
 {
     return change->from.folder != NULL && change->to.folder != NULL &&
-           change->from.folder != change->to.folder && is_folder(change->file);
+           change->from.folder != change->to.folder &&
+           (is_folder(change->file) || (change->exchanges && is_folder(change->replaced)));
 }
 
 /* Also keep every change that a kept one among the first `count` needs. */
@@ -314,6 +353,12 @@ static void changes_forget_kept(struct sim *sim, struct sim_cache *cache, struct
     }
 }
 
+static bool change_is_about(const struct change *change, const struct sim_file *file)
+{
+    return sim_file_original(change->file) == file ||
+           (change->exchanges && sim_file_original(change->replaced) == file);
+}
+
 static bool sync_covers(const struct sim_cache *cache, const struct sim_job *job,
                         const struct change *change)
 {
@@ -321,7 +366,7 @@ static bool sync_covers(const struct sim_cache *cache, const struct sim_job *job
         change->to.folder == job->file) {
         return true;
     }
-    if (sim_file_original(change->file) != job->file) {
+    if (!change_is_about(change, job->file)) {
         return false;
     }
     if (journal_is_posix(cache)) {
@@ -349,7 +394,7 @@ void sim_entries_sync(struct sim *sim, struct sim_store *disk, const struct sim_
     sim_inode_of(sim, disk, job->file)->logged = true;
     cache->logged_serial[sim_device(disk, job->file->dir)] = job->changes_mark;
     while ((change = ring_at(changes, count)) != NULL && change->serial < job->changes_mark) {
-        const bool own = sim_file_original(change->file) == job->file;
+        const bool own = change_is_about(change, job->file);
 
         change->kept = sync_covers(cache, job, change);
         change->from_kept = own || change->from.folder == job->file;

@@ -35,8 +35,11 @@ bool tree_log_follow(struct sim_cache *cache, const struct ring *changes, uint64
     for (uint64_t i = 0; i < count; i++) {
         struct change *change = ring_at(changes, i);
         struct sim_inode *inode = change->file->inode;
+        struct sim_inode *other = change->exchanges ? change->replaced->inode : inode;
 
-        if (!is_of_status(change) && (change->kept || inode->name_pass == cache->pass)) {
+        if (!is_of_status(change) &&
+            (change->kept || inode->name_pass == cache->pass || other->name_pass == cache->pass)) {
+            other->name_pass = cache->pass;
             grown = grown || !change->kept;
             change->kept = true;
             inode->name_pass = cache->pass;
@@ -89,7 +92,8 @@ static bool is_vacated(const struct ring *changes, uint64_t index)
     bool vacated = false;
 
     while ((later = ring_at(changes, ++index)) != NULL) {
-        if (entry_equal(&later->to, &change->to)) {
+        if (entry_equal(&later->to, &change->to) ||
+            (later->exchanges && entry_equal(&later->from, &change->to))) {
             return false;
         }
         vacated = vacated || (later->kept && entry_equal(&later->from, &change->to));
@@ -108,8 +112,10 @@ void tree_log_split(struct sim *sim, struct sim_cache *cache, const struct ring 
             continue;
         }
         change->file->inode->name_pass = cache->pass;
-        if (!change->from_kept && from_is_durable && change->from.folder != NULL &&
-            change->from.folder != change->to.folder) {
+        if (change->exchanges) { /* it is never split */
+            change->replaced->inode->name_pass = cache->pass;
+        } else if (!change->from_kept && from_is_durable && change->from.folder != NULL &&
+                   change->from.folder != change->to.folder) {
             leave_old_name(sim, change);
         } else if (!change->to_kept && change->replaced != NULL && is_vacated(changes, i)) {
             leave_replaced(sim, change);

@@ -137,12 +137,14 @@ static void write_descriptor(const struct proc_node *node, FILE *out)
     static const char *const names[] = {
         [OBJECT_EVENT] = "anon_inode:[eventfd]",    [OBJECT_TIMER] = "anon_inode:[timerfd]",
         [OBJECT_SIGNALS] = "anon_inode:[signalfd]", [OBJECT_EPOLL] = "anon_inode:[eventpoll]",
-        [OBJECT_RANDOM] = "/dev/urandom",           [OBJECT_OUTPUT] = "/dev/pts/0"};
+        [OBJECT_RANDOM] = "/dev/urandom",           [OBJECT_OUTPUT] = "/dev/pts/0",
+        [OBJECT_INOTIFY] = "anon_inode:inotify"};
     const struct object *object = proc_object(node);
 
-    if (object == NULL || object->kind == OBJECT_FILE) {
+    if (object == NULL || object_has_file(object)) {
         write_real_link(node, out);
     } else if (object->socket != NULL || object->kind == OBJECT_PIPE ||
+               object->kind == OBJECT_FIFO ||
                (object->kind == OBJECT_OUTPUT &&
                 !output_is_terminal(node->owner, node->descriptor))) {
         fprintf(out, "%s:[%u]", object->socket != NULL ? "socket" : "pipe", object->inode);
