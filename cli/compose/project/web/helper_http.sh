@@ -1,0 +1,38 @@
+# The other scripts include this file. They run on the client c1, with the bash and the curl of your machine.
+# shellcheck shell=bash disable=SC2034
+HOSTS=(@HOSTS@)
+PORT=@PORT@
+# A page that works only if the application does. Choose one that uses the database.
+PAGE=@PAGE@
+
+# request METHOD PATH [OPTION OF CURL...] prints the body of the response, and succeeds if its status is 2xx.
+# It also sets STATUS, which is 000 without a complete response. A request that has failed may still have taken effect.
+request() {
+    local response
+    response=$(curl --disable --silent --show-error --insecure --max-time 5 --write-out '%{http_code}' \
+        --header 'Host: localhost' --request "$1" "@SCHEME@://${HOSTS[RANDOM % ${#HOSTS[@]}]}:$PORT$2" "${@:3}") ||
+        response=000
+    STATUS=${response: -3}
+    printf '%s' "${response%???}"
+    [[ $STATUS == 2* ]]
+}
+
+# A redirect or a request to log in is an answer too.
+answers() {
+    request GET "$PAGE" >/dev/null
+    [[ $STATUS == [234]* ]]
+}
+
+# retry COMMAND... runs the command until it succeeds, for up to a minute.
+retry() {
+    local deadline=$((SECONDS + 60))
+    until "$@"; do
+        ((SECONDS < deadline)) || return 1
+        sleep 2
+    done
+}
+
+fail() {
+    echo "error: $*" >&2
+    exit 1
+}

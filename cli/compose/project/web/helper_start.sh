@@ -1,0 +1,12 @@
+#!/bin/bash
+# The main command of the client. It reports when the application is ready, and must then keep running.
+# shellcheck source-path=SCRIPTDIR
+. "${0%/*}/helper_http.sh"
+
+command -v curl >/dev/null || fail "the test commands need curl; install it on this machine"
+until answers; do
+    echo "waiting for ${HOSTS[*]}: GET $PAGE at port $PORT has the status $STATUS"
+    sleep 2
+done
+echo '{"antithesis_setup":{"status":"complete"}}' >>"$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"
+exec sleep infinity
