@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from hosts import Host
 from messages import Refusal, note
+from web import Front
 
 NAME_BYTES_MAX = 31
 SERVERS_MAX = 64
@@ -19,6 +20,9 @@ RESERVED = frozenset('''
 '''.split())
 # The workload of a set-up for Antithesis without test commands.
 ENTRYPOINTS = 'entrypoints'
+# The workload of a web application without test commands: the project's own template.
+HTTP = 'http'
+REPLICATED_MIN = 3
 
 
 @dataclass
@@ -28,8 +32,9 @@ class Cluster:
     nodes: list[str]
     others: list[str]
     clients: list[str]
-    workload: str  # a kind of service, or ENTRYPOINTS
+    workload: str  # a kind of service, ENTRYPOINTS or HTTP
     supervised: bool
+    front: Front | None
 
 
 def is_usable(name: str, is_client: bool) -> bool:
@@ -50,8 +55,10 @@ def choose_names(services: list[str], clients: list[str]) -> dict[str, str]:
     return names
 
 
-def choose_nodes(hosts: list[Host], wanted: list[str]) -> list[str]:
+def choose_nodes(hosts: list[Host], wanted: list[str], front: Front | None) -> list[str]:
     lasting = [host for host in hosts if not host.once]
+    if not lasting:
+        raise Refusal('no service keeps running, so there is nothing to test')
     for name in wanted:
         if name not in (host.service for host in lasting):
             raise Refusal(f'--nodes: "{name}" is no service that keeps running; expected some of: '
@@ -62,32 +69,37 @@ def choose_nodes(hosts: list[Host], wanted: list[str]) -> list[str]:
     for host in [host for host in lasting if not host.excludes_faults] or lasting:
         replicas.setdefault(host.kind, []).append(host)
     largest = max(replicas.values(), key=lambda them: (len(them), not them[0].has_commands, len(them[0].mounts.disks)))
-    return [host.service for host in largest]
+    names = [host.service for host in largest]
+    # A replicated system may come with a console.
+    if front and (front.is_own or front.services[0] in names or len(names) < REPLICATED_MIN):
+        return front.services
+    return names
 
 
-def choose_workload(hosts: list[Host], wanted: str | None) -> str:
+def choose_workload(hosts: list[Host], wanted: str | None, has_front: bool) -> str:
     if wanted not in (None, 'tests', ENTRYPOINTS):
         return str(wanted)
     if any(host.has_commands for host in hosts):
         return 'tests'
     if wanted or any(host.excludes_faults or host.image.facts['for_antithesis'] for host in hosts):
         return ENTRYPOINTS
-    return 'kv'
+    return HTTP if has_front else 'kv'
 
 
-def arrange(hosts: list[Host], wanted_nodes: list[str], wanted_workload: str | None) -> Cluster:
-    nodes = choose_nodes(hosts, wanted_nodes)
-    workload = choose_workload(hosts, wanted_workload)
+def arrange(hosts: list[Host], wanted_nodes: list[str], wanted_workload: str | None, front: Front | None) -> Cluster:
+    nodes = choose_nodes(hosts, wanted_nodes, front)
+    front = front if front and front.services[0] in nodes else None
+    workload = choose_workload(hosts, wanted_workload, front is not None)
     rest = sorted((host for host in hosts if host.service not in nodes), key=lambda host: host.once)
     clients = [host.service for host in rest
                if workload == 'tests' and not host.once and (host.has_commands or host.excludes_faults)]
     names = choose_names([host.service for host in hosts], clients)
     if len(hosts) - len(clients) > SERVERS_MAX:
-        raise Refusal(f'a world can have {SERVERS_MAX} servers; remove some services from a copy of the file')
+        raise Refusal(f'a world can have {SERVERS_MAX} servers; leave some services out with --without')
     for host in hosts:
         if host.excludes_faults and host.service not in clients and not host.once:
             note(f'service {host.service} is a server here, so it gets faults although its label excludes them')
     return Cluster(hosts, names, nodes=[names[name] for name in nodes],
                    others=[names[host.service] for host in rest if host.service not in clients],
                    clients=[names[name] for name in clients], workload=workload,
-                   supervised=any(host.restarts for host in hosts if not host.once))
+                   supervised=any(host.restarts for host in hosts if not host.once), front=front)

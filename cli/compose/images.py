@@ -4,6 +4,8 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import shutil
+import subprocess
 from dataclasses import dataclass
 
 import cache
@@ -12,6 +14,7 @@ from messages import Refusal, capture, last_error, need_tools
 
 FILE_TRANSPORTS = ('oci', 'oci-archive', 'docker-archive', 'dir')
 OTHER_TRANSPORTS = ('docker', 'docker-daemon', 'containers-storage')
+REGISTRY = 'docker://'
 
 
 @dataclass
@@ -20,6 +23,7 @@ class Request:
     source: str | None = None  # from --image
     local: bool = False  # a registry would have a stranger's image of this name
     digest: str | None = None  # the only acceptable one
+    pulled: bool = False  # it came from a registry
 
 
 @dataclass
@@ -28,6 +32,7 @@ class Image:
     digest: str
     config: Json  # such as Env and Cmd
     facts: Json  # from rootfs.py
+    pulled: bool
 
 
 def name_of(project: str, name: str, service: Json) -> str:
@@ -55,6 +60,29 @@ def sources_of(request: Request) -> list[str]:
     return [f'docker-daemon:{name}', f'containers-storage:{name}', *([] if request.local else [f'docker://{name}'])]
 
 
+def inspect(source: str) -> tuple[str, subprocess.CompletedProcess[bytes]]:
+    done = capture(*cache.SKOPEO, 'inspect', '--config', '--raw', source)
+    return 'sha256:' + hashlib.sha256(done.stdout).hexdigest(), done
+
+
+def is_in_docker(request: Request) -> bool:
+    """skopeo reads a whole image from the daemon, but most daemons use the digest as its id."""
+    return request.source is None and shutil.which('docker') is not None and capture(
+        'docker', 'image', 'inspect', '--format={{.Id}}', '--', request.name).stdout.strip().decode() == request.digest
+
+
+def find_local_digest(request: Request) -> str | None:
+    """The digest that the image has now on this machine. No registry is contacted."""
+    if is_in_docker(request):
+        return request.digest
+    for source in sources_of(request) if shutil.which('skopeo') else []:
+        if not source.startswith(REGISTRY):
+            digest, done = inspect(source)
+            if done.returncode == 0:
+                return digest
+    return None
+
+
 def find(request: Request) -> tuple[str, str, bytes]:
     """Returns the source, the digest and the configuration. Only the raw configuration has the health check."""
     need_tools('skopeo', 'umoci')
@@ -62,8 +90,7 @@ def find(request: Request) -> tuple[str, str, bytes]:
     remedy = (f'build or pull it, or name its source, as in --image {request.name}=docker-archive:FILE for a file '
               'from `docker save`')
     for source in sources_of(request):
-        done = capture(*cache.SKOPEO, 'inspect', '--config', '--raw', source)
-        digest = 'sha256:' + hashlib.sha256(done.stdout).hexdigest()
+        digest, done = inspect(source)
         if done.returncode != 0:
             failures += f'\n  {source}: {last_error(done)}'
         elif request.digest in (None, digest):
@@ -74,7 +101,7 @@ def find(request: Request) -> tuple[str, str, bytes]:
     raise Refusal(f'cannot find the image {request.name}; {remedy}{failures}')
 
 
-def fetch(request: Request) -> tuple[str, Json]:
+def fetch(request: Request) -> Image:
     source, digest, raw = find(request)
     config = json.loads(raw)
     platform = f'{config.get("os")}/{config.get("architecture")}'
@@ -82,7 +109,7 @@ def fetch(request: Request) -> tuple[str, Json]:
         raise Refusal(f'the image {request.name} is for {platform}, but the simulator runs only linux/amd64; '
                       'build or pull it with --platform linux/amd64')
     cache.add(request.name, source, digest, raw)
-    return digest, config.get('config') or {}
+    return Image(request.name, digest, config.get('config') or {}, cache.describe(digest), source.startswith(REGISTRY))
 
 
 def load_all(requests: list[Request]) -> dict[str, Image]:
@@ -92,8 +119,7 @@ def load_all(requests: list[Request]) -> dict[str, Image]:
     problems: list[str] = []
     for request in requests:
         try:
-            digest, config = fetch(request)
-            images[request.name] = Image(request.name, digest, config, cache.describe(digest))
+            images[request.name] = fetch(request)
         except Refusal as refusal:
             problems += refusal.args
     if problems:

@@ -5,39 +5,81 @@ import argparse
 import sys
 from pathlib import Path
 
+import application
 import cache
 import cluster
-import compose_file
 import hosts
 import images
+import inputs
 import mounts
 import programs_file
 import project
 import recipe
+import web
 from messages import Refusal, note, report
 
 EXIT_USAGE = 2
 EXIT_INTERRUPTED = 130
 
 
-def convert(how: recipe.Recipe, image_options: list[str]) -> cluster.Cluster:
-    """Also records the images, the nodes and the workload in the recipe."""
-    model = compose_file.read(how.compose)
-    services = model['services']
-    plans = mounts.plan(services)
+def split_names(options: list[str]) -> list[str]:
+    return [name.strip() for option in options for name in option.split(',')]
+
+
+def select_services(how: recipe.Recipe, options: argparse.Namespace, folder: Path) -> application.Application:
+    how.without = list(dict.fromkeys(how.without + split_names(options.without)))
+    reader = inputs.make_reader(how, folder)
+    for file in inputs.find_override(how.compose):
+        note(f'{file} is {"merged, as" if how.override else "not merged, unlike"} with `docker compose up`; the '
+             f'member "override" of {recipe.FILE} decides that')
+    app = application.load(reader, how.without, folder)
+    if reader.warnings:
+        report(reader.warnings)
+    for name in split_names(options.without):
+        if name not in app.left_out:
+            raise Refusal(f'--without: there is no service "{name}"; expected some of: '
+                          f'{",".join(dict.fromkeys(app.origins.values()))}')
+    if app.simplified:
+        note('a world differs from Docker in these ways:\n  ' + '\n  '.join(dict.fromkeys(app.simplified)))
+    for source in sorted({source for it in app.secrets.values() for source in it.values()} - set(app.texts)):
+        if not source.exists():
+            note(f'no test can run until you create {source}, which is a secret or a config')
+    how.inputs = inputs.record(reader, how, app, folder)
+    return app
+
+
+def load_images(how: recipe.Recipe, app: application.Application, options: list[str]) -> dict[str, images.Image]:
+    """Returns the image of each service."""
     sources = {request.name: request.source for request in how.images}
-    names = {name: images.name_of(model.get('name', ''), name, service) for name, service in services.items()}
-    local = {names[name] for name, service in services.items()
+    local = {app.image_names[name] for name, service in app.services.items()
              if 'build' in service or service.get('pull_policy') in ('never', 'build')}
-    how.images = [images.Request(name, sources.get(name), name in local) for name in dict.fromkeys(names.values())]
-    recipe.set_sources(how.images, image_options)
+    how.images = [images.Request(name, sources.get(name), name in local)
+                  for name in dict.fromkeys(app.image_names.values())]
+    recipe.set_sources(how.images, options)
     loaded = images.load_all(how.images)
     for request in how.images:
-        request.digest = loaded[request.name].digest
-    result = cluster.arrange(hosts.make_all(services, {name: loaded[names[name]] for name in services}, plans),
-                             how.nodes, how.workload)
+        request.digest, request.pulled = loaded[request.name].digest, loaded[request.name].pulled
+    return {name: loaded[image] for name, image in app.image_names.items()}
+
+
+def convert(how: recipe.Recipe, options: argparse.Namespace, folder: Path) -> tuple[cluster.Cluster, dict[str, str]]:
+    """Also returns the files that the hosts mount from the project, and completes the recipe."""
+    # Release 0.8 chose the nodes without regard to ports, and the names in the scenarios depend on that choice.
+    keeps_nodes = bool(how.images) and how.inputs is None
+    app = select_services(how, options, folder)
+    plans = mounts.plan(app.services)
+    for name, secrets in app.secrets.items():
+        plans[name].copies.update(secrets)
+    made = hosts.make_all(app.services, load_images(how, app, options.image), plans)
+    nodes = [replica for name in how.nodes
+             for replica in [it for it, origin in app.origins.items() if origin == name] or [name]]
+    servers = [host.service for host in made if not (host.once or host.has_commands or host.excludes_faults)]
+    front = web.find_front(app.services, nodes or servers)
+    result = cluster.arrange(made, nodes, how.workload, None if keeps_nodes else front)
     how.workload = result.workload
-    return result
+    if keeps_nodes:
+        how.nodes = how.nodes or [host.service for host in made if result.names[host.service] in result.nodes]
+    return result, {str(source.relative_to(folder)): text for source, text in app.texts.items()}
 
 
 def link_cache(folder: Path) -> None:
@@ -53,10 +95,9 @@ def link_cache(folder: Path) -> None:
 
 def create(options: argparse.Namespace) -> None:
     name, folder = options.name, Path(options.name)
-    how = recipe.Recipe(f'{name}.programs', options.compose, options.service,
-                        options.nodes.split(',') if options.nodes is not None else [])
-    result = convert(how, options.image)
-    files = {**project.list_files(name, result, Path(options.starters)), recipe.FILE: how.text(folder)}
+    how = recipe.Recipe(f'{name}.programs', options.compose, options.service, split_names(options.nodes), override=True)
+    result, mounted = convert(how, options, folder.resolve())
+    files = {**project.list_files(name, result, Path(options.starters)), **mounted, recipe.FILE: how.text(folder)}
     project.create(folder, files)
     link_cache(folder)
     print(f'{name}/: {len(files)} files, which test these services')
@@ -67,6 +108,10 @@ def create(options: argparse.Namespace) -> None:
         print('The nodes are the main servers, which receive any requests. --nodes selects other services.')
     if result.workload == 'tests':
         print('The test templates of the images are the workload.')
+    elif result.workload == cluster.HTTP and result.front:
+        print(f'The workload sends HTTP requests for {result.front.path} to port {result.front.port}. It checks only '
+              f'that answers come again after\nthe faults, so add your own requests and checks in {name}/tests/web/, '
+              'as README.md describes.')
     elif result.workload == cluster.ENTRYPOINTS:
         print('The images have no test commands, so their entrypoints are the workload. For a client, use --service.')
     else:
@@ -76,8 +121,11 @@ def create(options: argparse.Namespace) -> None:
 
 
 def restore(options: argparse.Namespace) -> None:
+    if options.without:
+        raise Refusal('--without: this option needs --update')
     how = recipe.read()
     recipe.set_sources(how.images, options.image)
+    inputs.check(how, Path.cwd())
     missing = [request for request in how.images if not cache.root(str(request.digest)).is_dir()]
     if missing:
         images.load_all(missing)
@@ -89,10 +137,12 @@ def update(options: argparse.Namespace) -> None:
     file = Path(how.programs)
     own = programs_file.own_entries(file)
     before = {request.name: request.digest for request in how.images}
-    result = convert(how, options.image)
+    result, mounted = convert(how, options, Path.cwd())
     text = programs_file.generate(result, Path.cwd()) + own
     changed = text != file.read_text(encoding='utf-8')
     link_cache(Path())
+    for name, content in mounted.items():
+        project.replace(Path(name), content)
     project.replace(file, text)
     project.replace(Path(recipe.FILE), how.text(Path()))
     for request in how.images:
@@ -107,9 +157,9 @@ def update(options: argparse.Namespace) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    for option in ('--name', '--starters', '--service', '--nodes'):
+    for option in ('--name', '--starters', '--service'):
         parser.add_argument(option)
-    for option in ('--compose', '--image'):
+    for option in ('--compose', '--image', '--nodes', '--without'):
         parser.add_argument(option, action='append', default=[])
     parser.add_argument('--update', action='store_true')
     options = parser.parse_args()

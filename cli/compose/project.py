@@ -7,7 +7,8 @@ import shutil
 from pathlib import Path
 
 import programs_file
-from cluster import ENTRYPOINTS, Cluster
+from cluster import ENTRYPOINTS, HTTP, Cluster
+from web import TLS_PORTS, Front
 
 OWN = Path(__file__).with_name('project')
 WORKFLOW = '.github/workflows/terrarium.yml'
@@ -24,19 +25,29 @@ def host_options(cluster: Cluster) -> str:
 
 
 def host_lines(cluster: Cluster, rest: str = ' ...') -> str:
-    clients = ''.join(f'client    {name}\n' for name in cluster.clients)
+    clients = ''.join(f'client    {name}\n' for name in (['c1'] if cluster.workload == HTTP else cluster.clients))
     return f'cluster   programs {host_options(cluster)}{rest}\n{clients}'
 
 
 def adapt_scenario(text: str, cluster: Cluster) -> str:
     options, check, _ = variant(cluster)
-    rest = '' if cluster.workload == ENTRYPOINTS else f' service={cluster.workload}{options}'
+    rest = {ENTRYPOINTS: '', HTTP: ' service=tests'}.get(cluster.workload, f' service={cluster.workload}{options}')
     rest += ' supervisor=1s' if cluster.supervised else ''
     # Today's certificates are valid tomorrow.
     rest += f' date={datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(days=1)}'
     text = re.sub(r'\bn1\b', cluster.nodes[0], text).replace('expect linearizable', f'expect {check}')
     text = text.replace('set nodes=3, and ', '').replace('nodes=3 ', '')
     return re.sub(r'^cluster .*\n(client .*\n)?', host_lines(cluster, rest), text, flags=re.MULTILINE)
+
+
+def list_web_files(cluster: Cluster, front: Front) -> dict[str, str]:
+    """The commands run outside the images, which may have neither a shell nor curl."""
+    values = {'@HOSTS@': ' '.join(cluster.names[name] for name in front.services), '@PORT@': str(front.port),
+              '@SCHEME@': 'https' if front.port in TLS_PORTS else 'http', '@PAGE@': front.path}
+    files = {f'tests/web/{file.name}': file.read_text(encoding='utf-8') for file in sorted(OWN.glob('web/*.sh'))}
+    for mark, value in values.items():
+        files['tests/web/helper_http.sh'] = files['tests/web/helper_http.sh'].replace(mark, value)
+    return files
 
 
 def list_files(name: str, cluster: Cluster, starters: Path) -> dict[str, str]:
@@ -46,16 +57,21 @@ def list_files(name: str, cluster: Cluster, starters: Path) -> dict[str, str]:
     def own(path: str) -> str:
         return (OWN / path).read_text(encoding='utf-8')
 
-    scenarios = {'tests': starters / 'tests', ENTRYPOINTS: OWN}.get(cluster.workload, starters / 'servers')
+    scenarios = {'tests': starters / 'tests', HTTP: starters / 'tests', ENTRYPOINTS: OWN}.get(
+        cluster.workload, starters / 'servers')
     files = {file: adapt_scenario((scenarios / file).read_text(encoding='utf-8'), cluster)
              for file in ('search.scn', 'smoke.scn')}
     files['Makefile'] = (starter('Makefile') + own('images.mk')).replace('lease.programs', f'{name}.programs')
     files['.gitignore'] = '/images\n' + starter('.gitignore')
-    files[WORKFLOW] = starter(WORKFLOW).replace(' make python3', ' make python3 skopeo umoci').replace(
+    files[WORKFLOW] = starter(WORKFLOW).replace(' make python3', ' make python3 curl skopeo umoci').replace(
         'Build or install your servers here.', 'If no registry has your images, get their archives here.')
     files['README.md'] = own('readme.txt').replace('PROJECT', name)
     files[f'{name}.programs'] = programs_file.generate(cluster, Path(name).resolve())
-    if cluster.workload not in ('tests', ENTRYPOINTS):
+    if cluster.workload == HTTP and cluster.front:
+        files.update(list_web_files(cluster, cluster.front))
+        files['README.md'] += own('readme-web.txt')
+        files[f'{name}.programs'] += 'client = {here}/tests/web/helper_start.sh\nclient.tests = {here}/tests\n'
+    elif cluster.workload not in ('tests', ENTRYPOINTS):
         readme = starter('README.md')
         files['README.md'] += own('readme-client.txt') + readme[readme.index('The verdict is only true'):].replace(
             'The servers are n1, n2 and so on, and the clients', 'The servers are your services, and the clients are')
@@ -66,12 +82,18 @@ def list_files(name: str, cluster: Cluster, starters: Path) -> dict[str, str]:
     return files
 
 
+def write(file: Path, text: str) -> None:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(text, encoding='utf-8')
+    if text.startswith('#!'):
+        file.chmod(0o755)
+
+
 def create(folder: Path, files: dict[str, str]) -> None:
     folder.mkdir()
     try:
         for name, text in files.items():
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            (folder / name).write_text(text, encoding='utf-8')
+            write(folder / name, text)
     except BaseException:
         shutil.rmtree(folder)
         raise
@@ -79,5 +101,5 @@ def create(folder: Path, files: dict[str, str]) -> None:
 
 def replace(file: Path, text: str) -> None:
     temporary = file.with_name(file.name + '.new')
-    temporary.write_text(text, encoding='utf-8')
+    write(temporary, text)
     temporary.replace(file)

@@ -1,4 +1,4 @@
-"""The file images.json of a project: how it was converted, and the digests of its images."""
+"""The file images.json of a project: how it was converted, and the digests of its inputs and images."""
 from __future__ import annotations
 
 import json
@@ -14,6 +14,14 @@ FILE = 'images.json'
 
 
 @dataclass
+class Inputs:
+    """See inputs.py."""
+    variables: dict[str, str]  # of the environment
+    services: dict[str, str]  # a digest of each
+    files: str  # a digest, for machines without Compose
+
+
+@dataclass
 class Recipe:
     """Paths are relative to the current folder here, and to the project in the file."""
     programs: str
@@ -21,6 +29,10 @@ class Recipe:
     workload: str | None
     nodes: list[str]
     images: list[Request] = field(default_factory=list)
+    # Release 0.8 wrote none of these.
+    without: list[str] = field(default_factory=list)
+    override: bool = False  # is the override file merged, if there is one?
+    inputs: Inputs | None = None
 
     def moved(self, old_folder: str, new_folder: str) -> Recipe:
         return replace(self, compose=[os.path.relpath(os.path.join(old_folder, it), new_folder) for it in self.compose],
@@ -35,6 +47,7 @@ def read() -> Recipe:
     try:
         members = json.loads(Path(FILE).read_bytes())
         members['images'] = [Request(**image) for image in members['images']]
+        members['inputs'] = Inputs(**members['inputs']) if members.get('inputs') else None
         recipe = Recipe(**members)
         if not re.fullmatch(r'[\w.-]+\.programs', recipe.programs) or not all(
                 re.fullmatch('sha256:[0-9a-f]{64}', image.digest or '') for image in recipe.images):

@@ -93,6 +93,7 @@ int compose_execute(const struct cli_command *command, int argc, char **argv,
 static const struct cli_option images_options[] = {
     {"update", 0, NULL, "convert the Compose file again, with the current images"},
     COMPOSE_IMAGE_OPTION,
+    COMPOSE_WITHOUT_OPTION,
 };
 
 static int sim_images_main(const struct cli_command *command, int argc, char **argv)
@@ -115,8 +116,9 @@ static int sim_images_main(const struct cli_command *command, int argc, char **a
 
 const struct cli_command cli_sim_images = {
     .name = "sim images",
-    .usage = "sim images [--update] [--image NAME=SOURCE]...",
+    .usage = "sim images [--update [--without A,B]] [--image NAME=SOURCE]...",
     .summary = "Unpacks the container images of a project from `sim new --compose`.\n"
+               "It fails if a local image or a service has changed since the last --update.\n"
                "Run it in the project's folder, as `make images` and `make update` do.",
     .example = "terrarium sim images --update",
     CLI_OPTIONS(images_options),

@@ -14,6 +14,11 @@
             "read the image NAME from a source such as docker-archive:FILE (repeatable)" \
     }
 
+#define COMPOSE_WITHOUT_OPTION                                              \
+    {                                                                       \
+        "without", 0, "A,B", "leave out these services of the Compose file" \
+    }
+
 /* Find the file or folder `name` in one of two folders, as cli_find_own does. Prints an error on
  * failure. */
 bool compose_find_shared(const char *installed, const char *source, const char *name,

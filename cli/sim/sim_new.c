@@ -75,6 +75,7 @@ enum new_option {
     NEW_SERVICE,
     NEW_COMPOSE,
     NEW_NODES,
+    NEW_WITHOUT,
     NEW_IMAGE
 };
 static const struct cli_option new_options[] = {
@@ -91,7 +92,9 @@ static const struct cli_option new_options[] = {
                      "test the services of a Compose file, from their images (repeatable)"},
     [NEW_NODES] = {"nodes", 0, "A,B",
                    "the services that receive the requests\n"
-                   "(default: the largest set with the same image)"},
+                   "(default: the application with a published port,\n"
+                   "or else the largest set with the same image)"},
+    [NEW_WITHOUT] = COMPOSE_WITHOUT_OPTION,
     [NEW_IMAGE] = COMPOSE_IMAGE_OPTION,
 };
 
@@ -381,7 +384,9 @@ static int make_compose_project(const struct cli_parse *parse, const char *name)
     const char *const words[] = {"--name", name, "--starters", starters, NULL};
 
     if ((parse->given & 1u << NEW_COMPOSE) == 0) {
-        cli_error((parse->given & 1u << NEW_NODES) != 0 ? "--nodes" : "--image",
+        cli_error((parse->given & 1u << NEW_NODES) != 0     ? "--nodes"
+                  : (parse->given & 1u << NEW_WITHOUT) != 0 ? "--without"
+                                                            : "--image",
                   "this option needs --compose");
         return CLI_USAGE;
     }
@@ -443,7 +448,8 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
         cli_error(command->name, "expected a NAME for the project (see --help)");
         return CLI_USAGE;
     }
-    if ((parse.given & (1u << NEW_COMPOSE | 1u << NEW_NODES | 1u << NEW_IMAGE)) != 0) {
+    if ((parse.given &
+         (1u << NEW_COMPOSE | 1u << NEW_NODES | 1u << NEW_WITHOUT | 1u << NEW_IMAGE)) != 0) {
         return make_compose_project(&parse, name);
     }
     if (parse.given == 1u << NEW_SERVICE) {
@@ -464,7 +470,8 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
 const struct cli_command cli_sim_new = {
     .name = "sim new",
     .usage = "sim new NAME --service kv|set|g-set|counter|log|lock|txn|tests\n"
-             "       terrarium sim new NAME --compose FILE [--service KIND] [--nodes A,B]\n"
+             "       terrarium sim new NAME --compose FILE [--service KIND] [--nodes A,B] "
+             "[--without A,B]\n"
              "       terrarium sim new NAME --client kazoo|curator\n"
              "       terrarium sim new NAME [--lang c|python|go|java|rust] [--sdk]",
     .summary =

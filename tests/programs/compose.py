@@ -1,12 +1,9 @@
 #!/usr/bin/python3
-"""Tests `sim new --compose` and `sim images`. No check lets skopeo contact a registry or a daemon.
+"""Tests `sim new --compose` and `sim images`.
 
 usage: compose.py PROGRAM [CHECK...]
-
-Debian 12 has no Docker Compose 2, so the short checks write its canonical JSON, and a mock prints that.
 """
 import contextlib
-import json
 import os
 import re
 import shlex
@@ -16,79 +13,16 @@ import socket
 import subprocess
 from pathlib import Path
 
+from compose_projects import (UMOCI, cached, entries, in_folder, install, make, mock, mount, new, tiny,
+                              use_real_compose, waits, write_compose)
 from harness import HERE, PROGRAM, execute, main
 from image_builder import Layer, add_health_check, build
-from support.checks import ROOT, cannot_run, check, expect, expect_text, wait_until
+from support.checks import ROOT, check, expect, expect_text, wait_until
 
-NOBODY = 65534
 TESTS = '/opt/antithesis/test/v1'
 SETUP = 'echo \'{"antithesis_setup":{"status":"complete"}}\' >>"$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"'
 AWKWARD = ['a b', "it's", '"x"', '{data} {here} {brace}', '$HOME $(shell false) `false`', '# no comment', 'end\\', '',
            'two\nlines\nnode = false', 'größe\u00a0\t\r', ';']
-MOCK_COMPOSE = '[ "$1" != version ] || { echo 2.0.0; exit; }\nsed "s/[$]/&&/g" "${1#--file=}"'
-
-
-def mock(name, text):
-    file = Path('bin', name)
-    file.unlink(missing_ok=True)
-    file.write_text(f'#!/bin/sh\n{text}\n')
-    file.chmod(0o755)
-
-
-def in_folder(function):
-    """Runs a check in a folder with its own cache and tools."""
-    def run():
-        home = Path.cwd()
-        home.chmod(0o755)
-        folder = home / function.__name__
-        (folder / 'bin').mkdir(parents=True)
-        os.chdir(folder)
-        os.environ.update(PATH=f'{folder}/bin:/usr/bin:/bin', XDG_CACHE_HOME=f'{folder}/cache', TERRARIUM=PROGRAM)
-        mock('docker', 'exit 1')
-        mock('docker-compose', MOCK_COMPOSE)
-        mock('skopeo', 'case "$*" in *docker://* | *docker-daemon:* | *containers-storage:*)\n'
-                       f'echo "no such image" >&2; exit 1 ;; esac\nexec {SKOPEO} "$@"')
-        try:
-            function()
-        finally:
-            os.chdir(home)
-    run.__name__ = function.__name__
-    return run
-
-
-def write_compose(services, **rest):
-    Path('compose.json').write_text(json.dumps({'name': 'test', 'services': services, **rest}))
-
-
-def new(name, *words, code=0, file='compose.json', **options):
-    output = execute(os.environ['TERRARIUM'], 'sim', 'new', name, '--compose', file, *words, code=code, **options)
-    check('Traceback' not in output and Path(name).exists() == (code == 0), output)
-    return output
-
-
-def make(folder, *words, code=0, **options):
-    return execute('make', '-C', folder, *words, code=code, **options)
-
-
-def entries(project):
-    text = Path(project, f'{project}.programs').read_text().replace('\n    ', ' ')
-    return dict(re.findall(r'^(\S+) :?= (.*)$', text, re.MULTILINE))
-
-
-def cached():
-    return sorted(path for path in Path('cache/terrarium/images').iterdir() if path.is_dir())
-
-
-def mount(source, target, kind='volume'):
-    return {'type': kind, 'source': str(source), 'target': target}
-
-
-def waits(**conditions):
-    return {name: {'condition': f'service_{condition}'} for name, condition in conditions.items()}
-
-
-def tiny(source='oci-archive:db.tar', text='1'):
-    return build(source, [Layer().add('/version', text)], '--config.cmd=serve')
 
 
 @in_folder
@@ -140,8 +74,6 @@ def refusals():
     with contextlib.closing(socket.socket(socket.AF_UNIX)) as listener:
         listener.bind('socket')
     for service, message in [
-            ({'privileged': True, 'cap_add': ['ALL']}, '(?s)service db: the key "cap_add".*"privileged".*remove it'),
-            ({'networks': {'a': None, 'b': None}}, r'several networks \(a, b\)'),
             ({'volumes': [mount(Path.cwd() / 'socket', '/s', 'bind')]}, 'mounts the socket'),
             ({'user': 'ghost'}, 'no user "ghost"'),
             ({'hostname': 'a\nb = \x1b[0m'}, r'\\x1b\[0m" is no host name'),
@@ -201,25 +133,11 @@ def colleague():
     make('a clone/db', 'images', **user)
     expect('the clone', Path(first.replace('{here}', 'a clone/db'), 'version').read_text(), '1')
     tiny(text='2')
-    make('db', 'images')
     shutil.rmtree('cache')
     expect_text('another image', make('db', 'images', code=2), 'run `make update`')
     expect_text('the update', make('db', 'update'), 'db is now sha256:')
     expect('the new image', Path(entries('db')['db.root'].replace('{here}', 'db'), 'version').read_text(), '2')
     expect('an own entry', entries('db')['db.once'], 'yes')
-
-
-def install(home):
-    """Returns the options with which a user without privileges, who owns `home`, runs a command."""
-    shutil.copytree(f'{ROOT}/cli/compose', 'prefix/share/terrarium/compose')
-    Path('prefix/bin').mkdir()
-    program = os.path.abspath(shutil.copy(PROGRAM, 'prefix/bin/terrarium'))
-    folder = os.path.abspath(home)
-    options = {'env': {'PATH': os.environ['PATH'], 'HOME': folder, 'TERRARIUM': program}}
-    if os.geteuid() != 0:
-        return options
-    execute('chown', '-R', f'{NOBODY}:{NOBODY}', home)
-    return {**options, 'user': NOBODY, 'group': NOBODY, 'extra_groups': []}
 
 
 def run_awkward_values():
@@ -253,20 +171,6 @@ def entrypoints():
     make('db', 'smoke')
 
 
-def use_real_compose():
-    installed = Path(ROOT, 'build/docker-compose/bin/docker-compose')
-    for program in (*filter(None, [COMPOSE]), '/usr/libexec/docker/cli-plugins/docker-compose', installed):
-        if os.path.exists(program) and not execute(program, 'version', '--short').startswith('1.'):
-            break
-    else:
-        if MICROMAMBA is None:
-            cannot_run('Docker Compose 2', 'docker-compose, from Debian 13 on')
-        execute(MICROMAMBA, 'create', '-qy', '-p', installed.parents[1], '-c', 'conda-forge', 'docker-compose',
-                env=ENVIRONMENT)
-    Path('bin/docker-compose').unlink()
-    Path('bin/docker-compose').symlink_to(program)
-
-
 @in_folder
 def real_compose():
     use_real_compose()
@@ -291,7 +195,8 @@ def tutorial():
     [saved] = Path('mydb/found').glob('*.programs')
     expect_text('the digest', saved.read_text(), 'sha256-[0-9a-f]{64}')
     shutil.copytree('mydb', 'clone/mydb', ignore=lambda *_: ['images'])
-    shutil.copy('redis.tar', 'clone')
+    for name in ('compose.yaml', 'redis.tar'):
+        shutil.copy(name, 'clone')
     user = install('clone')
     outputs = make('mydb', 'replay', code=2), make('clone/mydb', 'replay', code=2, **user)
     own, other = (re.findall(r'VIOLATED seed .* fingerprint (\w+)', output) for output in outputs)
@@ -350,8 +255,4 @@ def own_image():
     expect_text('a power loss', make('own', 'smoke'), 'smoke.scn holds')
 
 
-ENVIRONMENT = dict(os.environ)
-SKOPEO, UMOCI, COMPOSE, MICROMAMBA = map(shutil.which, ('skopeo', 'umoci', 'docker-compose', 'micromamba'))
-if not (SKOPEO and UMOCI and shutil.which('busybox')):
-    cannot_run('skopeo, umoci or busybox', 'skopeo umoci busybox-static')
 main([conversion, refusals, interruption, colleague, templates, entrypoints, real_compose, tutorial, own_image])

@@ -4,7 +4,7 @@ IMAGES ?=
 
 smoke replay search: images
 
-# Unpacks the images of images.json that the cache lacks, and creates the link `images` to the cache.
+# Fails if a local image or a service has changed. Unpacks the images that the cache lacks, and links `images` to the cache.
 images:
 	@$(TERRARIUM) sim images $(IMAGES)
 

@@ -1,0 +1,159 @@
+"""Selects the services of a Compose file, and rewrites them with the few keys that hosts.py and mounts.py read."""
+from __future__ import annotations
+
+import copy
+import os
+import posixpath
+import shlex
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import images
+import keys
+import networks
+from cluster import SERVERS_MAX
+from compose_file import Json, Reader
+from messages import MANUAL, Refusal
+from mounts import clean
+
+TEXTS = 'mounted'  # the folder of a project for the secrets and configs that have no file
+# A world has its own, and those of the machine would make a replay depend on it.
+OWN_FILES = ('/etc/localtime', '/etc/timezone', '/dev/shm', '/dev/random', '/dev/urandom')
+RESTART_POLICIES = {'any': 'always', 'none': 'no'}
+
+
+@dataclass
+class Application:
+    services: dict[str, Json] = field(default_factory=dict)  # each replica is one
+    origins: dict[str, str] = field(default_factory=dict)  # the name of each in the Compose file
+    image_names: dict[str, str] = field(default_factory=dict)
+    secrets: dict[str, dict[str, Path]] = field(default_factory=dict)  # and configs: the source of each target
+    texts: dict[Path, str] = field(default_factory=dict)  # sources that the project must contain
+    left_out: list[str] = field(default_factory=list)
+    simplified: list[str] = field(default_factory=list)
+
+
+def check_keys(top: Json, services: dict[str, Json]) -> list[str]:
+    """Returns what the keys simplify."""
+    parts = [('the Compose file', top, '/'), *((f'service {name}', it, '') for name, it in services.items())]
+    problems = [f'{owner}: the key "{key}" is not supported: {reason}' for owner, part, parent in parts
+                for key, reason in sorted(set(keys.find(keys.REFUSED, part, parent)))]
+    if problems:
+        raise Refusal(*problems, 'leave such a service out with --without NAME, or remove the key with "KEY: !reset '
+                                 f'null" in a second --compose file ({MANUAL})')
+    found: dict[str, set[str]] = {}
+    for _, part, parent in parts:
+        for key, reason in keys.find(keys.SIMPLIFIED, part, parent):
+            found.setdefault(reason, set()).add(key)
+    return [f'{", ".join(sorted(names))}: {reason}' for reason, names in found.items()]
+
+
+def count_replicas(name: str, service: Json) -> int:
+    count = int(service.get('scale', (service.get('deploy') or {}).get('replicas', 1)))
+    if count > SERVERS_MAX:
+        raise Refusal(f'service {name} has {count} replicas, but a world can have {SERVERS_MAX} servers; reduce them')
+    return count
+
+
+def rewrite_restart(service: Json) -> None:
+    policy = (service.get('deploy') or {}).get('restart_policy')
+    if policy:
+        condition = policy.get('condition') or 'none'
+        service['restart'] = RESTART_POLICIES.get(condition, condition)
+        if condition == 'on-failure' and policy.get('max_attempts'):
+            service['restart'] += f':{policy["max_attempts"]}'
+
+
+def rewrite_hooks(service: Json) -> None:
+    for hook in service.get('post_start') or []:
+        steps = [['cd', hook['working_dir']]] if hook.get('working_dir') else []
+        steps += [['export', f'{key}={value}'] for key, value in (hook.get('environment') or {}).items()
+                  if value is not None]
+        if steps:
+            hook['command'] = ['/bin/sh', '-c', ' && '.join(map(shlex.join, [*steps, hook['command']]))]
+
+
+def rewrite_mounts(service: Json, volumes: Json) -> list[str]:
+    simplified, kept = [], []
+    for mount in service.get('volumes') or []:
+        source = mount.get('source')
+        options = (volumes.get(source) or {}).get('driver_opts') or {}
+        if {'bind', 'rbind'} & set(options.get('o', '').split(',')) and os.path.isabs(options.get('device', '')):
+            mount.update(type='bind', source=options['device'])
+        elif options:
+            simplified.append(f'the volume {source} is an ordinary one, without its driver_opts')
+        if source in OWN_FILES and clean(mount['target']) in (*OWN_FILES, '/etc/TZ'):
+            simplified.append(f'the hosts do not get {source} of your machine')
+        else:
+            kept.append(mount)
+    service['volumes'] = kept
+    return simplified
+
+
+class Secrets:
+    """Finds the files of secrets and configs, which Compose mounts like any other file."""
+
+    def __init__(self, top: Json, reader: Reader, project: Path) -> None:
+        self.top, self.reader, self.project = top, reader, project
+        self.texts: dict[Path, str] = {}
+
+    def find_source(self, kind: str, name: str) -> Path:
+        definition = self.top[kind][name]
+        if definition.get('external'):
+            raise Refusal(f'{kind}: {name} is external, so its content is unknown; give it the key "file"')
+        if definition.get('file'):
+            return Path(definition['file'])
+        source = self.project / TEXTS / f'{kind}-{name.replace("/", "-")}'
+        if source not in self.texts:
+            variable = definition.get('environment')
+            self.texts[source] = definition.get('content') or (self.reader.value(variable) if variable else '')
+        return source
+
+    def of(self, service: Json) -> dict[str, Path]:
+        return {clean(posixpath.join(folder, use.get('target') or use['source'])): self.find_source(kind, use['source'])
+                for kind, folder in (('configs', '/'), ('secrets', '/run/secrets')) for use in service.get(kind) or []}
+
+
+def name_replicas(services: dict[str, Json]) -> dict[str, list[str]]:
+    replicas = {}
+    for name, service in services.items():
+        count = count_replicas(name, service)
+        replicas[name] = [name] if count == 1 else [f'{name}-{number + 1}' for number in range(count)]
+        if count > 1 and set(replicas[name]) & set(services):
+            raise Refusal(f'a replica of {name} would have the name of another service; rename one')
+    return replicas
+
+
+def make_replica(name: str, service: Json, replicas: dict[str, list[str]]) -> Json:
+    replica = copy.deepcopy(service)
+    replica['networks']['default']['aliases'].append(name)
+    replica['depends_on'] = {it: condition for other, condition in (service.get('depends_on') or {}).items()
+                             for it in replicas.get(other, [])}
+    return replica
+
+
+def load(reader: Reader, without: list[str], project: Path) -> Application:
+    """`project` is absolute."""
+    top = reader.read()
+    written = top.pop('services', None) or {}
+    services = {name: it for name, it in written.items() if name not in without and count_replicas(name, it) > 0}
+    if not services:
+        raise Refusal('no service of the Compose file is selected; if all have profiles, set COMPOSE_PROFILES')
+    result = Application(left_out=[name for name in written if name in without], simplified=check_keys(top, services))
+    result.simplified += networks.join(services)
+    secrets = Secrets(top, reader, project)
+    replicas = name_replicas(services)
+    for name, service in services.items():
+        rewrite_restart(service)
+        rewrite_hooks(service)
+        result.simplified += rewrite_mounts(service, top.get('volumes') or {})
+        if len(replicas[name]) > 1:
+            result.simplified.append(f'the name {name} has its replicas in a fixed order, so most clients use the '
+                                     'first')
+        for replica in replicas[name]:
+            result.services[replica] = make_replica(name, service, replicas)
+            result.origins[replica] = name
+            result.image_names[replica] = images.name_of(top.get('name', ''), name, service)
+            result.secrets[replica] = secrets.of(service)
+    result.texts = secrets.texts
+    return result
