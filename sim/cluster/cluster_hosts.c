@@ -109,11 +109,11 @@ bool hosts_check(struct guest_run *run, const char *name, const struct program_h
             return false;
         }
     }
-    if (count_words(host, PART_DISK) +
+    if (count_words(host, PART_DISK) + count_words(host, PART_TMPFS) +
             (count_words(host, PART_SHARE) + count_words(host, PART_COPY)) / 2 >
         HOST_MOUNTS_MAX) {
-        text_format(why, "%s may have at most %u paths in its entries disk, share and copy", name,
-                    HOST_MOUNTS_MAX);
+        text_format(why, "%s may have at most %u paths in its entries disk, share, copy and tmpfs",
+                    name, HOST_MOUNTS_MAX);
         return false;
     }
     for (uint32_t other = 0; other < sim_count(run->sim); other++) {

@@ -37,6 +37,35 @@ void host_init(struct program_host *host, const struct parts_owner *owner, uint3
     }
 }
 
+bool host_has_word(const struct program_host *host, enum part_kind kind, const char *word)
+{
+    for (const char *const *it = host_entry(host, kind); *it != NULL; it++) {
+        if (strcmp(*it, word) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* No supervisor undoes the action `stop`, so unless-stopped does not differ from always. */
+bool host_parse_policy(const char *word, struct host_policy *policy)
+{
+    static const char limited[] = "on-failure:";
+
+    *policy = (struct host_policy){.when = HOST_RESTART_ON_FAILURE};
+    if (strncmp(word, limited, strlen(limited)) == 0) {
+        return text_parse_u64(span_text(word + strlen(limited)), &policy->count_max) == ERR_OK;
+    }
+    if (strcmp(word, "always") == 0 || strcmp(word, "unless-stopped") == 0) {
+        policy->when = HOST_RESTART_ALWAYS;
+    } else if (strcmp(word, "no") == 0) {
+        policy->when = HOST_RESTART_NO;
+    } else if (strcmp(word, "on-failure") != 0) {
+        return false;
+    }
+    return true;
+}
+
 /* ---- addresses ---- */
 
 bool host_parse_address(struct span text, uint32_t *address)

@@ -5,7 +5,7 @@
 
 #include "sim/programs/parts.h"
 
-#define HOST_MOUNTS_MAX 48u /* of all three kinds */
+#define HOST_MOUNTS_MAX 48u /* of all kinds */
 #define HOST_GROUPS_MAX 32u
 /* Values of accept-unsupported. */
 #define HOST_UNSAFE_FSYNC "fsync-outside-disk"
@@ -27,6 +27,20 @@ static inline const char *host_root(const struct program_host *host)
 {
     return host == NULL ? NULL : host_entry(host, PART_ROOT)[0];
 }
+
+bool host_has_word(const struct program_host *host, enum part_kind kind, const char *word);
+
+/* The entry `restart`. */
+struct host_policy {
+    enum {
+        HOST_RESTART_NO,
+        HOST_RESTART_ON_FAILURE,
+        HOST_RESTART_ALWAYS
+    } when;
+    uint64_t count_max; /* 0: there is no limit */
+};
+/* Takes the words of Docker's --restart, in lower case. */
+bool host_parse_policy(const char *word, struct host_policy *policy);
 
 /* `process` decides the address of a host without that entry. */
 void host_init(struct program_host *host, const struct parts_owner *owner, uint32_t process);

@@ -30,6 +30,9 @@ enum part_kind {
     PART_DISK,
     PART_SHARE,
     PART_COPY,
+    PART_TMPFS,
+    PART_FILL,
+    PART_EMPTY,
     PART_USER,
     PART_DIRECTORY,
     PART_HOST_NAMES,
@@ -37,6 +40,7 @@ enum part_kind {
     PART_ENVIRONMENT,
     PART_AFTER,
     PART_ONCE,
+    PART_POLICY, /* the entry `restart` */
     PART_READY,
     PART_LEAVE, /* from here on, they are for an operator: see actions.h */
     PART_JOIN,

@@ -138,6 +138,94 @@ def shares():
     sim('run', *FILES, '--jobs', '1')  # no world sees the files of the one before
 
 
+def add_files(*paths):
+    for path in (make_root() / it for it in paths):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(f'{path.name}\n')
+
+
+def filled_volumes():
+    """The host that fills a shared volume starts last, and reaches its folder through an absolute link."""
+    scripts = {'one': 'cat /srv/link; echo changed >/srv/inner/seed; flock /srv/lock sleep 2',
+               'two': 'sleep 1; flock /var/lib/db/lock cat /data/link'}
+    output = run(scripts, 'one.share = v /srv\ntwo.share = v /var/lib/db\ntwo.fill = /var/lib/db\ntwo.after = one',
+                 'at 3s restart one\nat +1s')
+    expect_text('a shared volume', output,
+                r'(?s)one +prints: from the image.* 2\.00\d+ +two +prints: changed.*one +prints: changed')
+    sim('twice', *FILES)
+    add_files('app/modules/image', 'app/cache/image', 'app/own/image', 'app/memory/image')
+    Path('source/modules').mkdir(parents=True)
+    Path('source/modules/mine').touch()
+    script = 'echo has /app/*/*; touch /app/cache/new /app/memory/new; sync /app/memory/new'
+    entries = 'db.disk = /app/modules /app/cache\ndb.fill = /app/modules\ndb.empty = /app/cache\n'
+    entries += 'db.tmpfs = /app/memory\n'
+    for outer, own in (('db.copy = {here}/source /app', ''),
+                       ('db.disk = /app /app/modules /app/cache', ' /app/own/image')):
+        output = run({'db': script}, entries + outer, 'at 1s crash db kill for 10ms\nat +1s', words=('--strict',))
+        expect(outer, [line for line in printed(output) if line.startswith('has')],
+               [f'has /app/modules/image{own}', f'has /app/cache/new /app/modules/image{own}'])
+
+
+def temporary_files():
+    """Only the files of the simulator are new at each start, so the disk below /tmp loses its data."""
+    add_files('tmp/setup', 'tmp/folder/gone')
+    script = ('echo has $(cat /tmp/setup /tmp/folder/gone /tmp/log /data/unsynced 2>&-); rm -rf /tmp/folder\n'
+              'echo logged >/tmp/log; echo lost >/data/unsynced; sleep 1.5; touch /tmp/log\n'
+              'echo age $((EPOCHSECONDS - $(stat -c %Y /tmp/log)))')
+    for entry, wanted in ('', ['has', 'has']), ('db.fill = /tmp/', ['has setup gone', 'has setup logged']):
+        output = run({'db': script}, f'db.disk = /data\n{entry}', 'at 100ms crash db power for 100ms\nat 2s')
+        expect(entry, [line for line in printed(output) if line.startswith(('has', 'age'))], [*wanted, 'age 0'])
+    sim('twice', *FILES)
+    output = run({'db': 'rm -r /tmp/*; echo has $(ls -A /tmp) $(cat /data/link)'}, 'db.disk = /data\ndb.fill = /tmp')
+    expect('after emptying /tmp', printed(output), ['has from the image', 'done'])
+
+
+def run_job(script, entries, lines='at 9s', code=0):
+    """Returns the output, and the times at which the program `job` has ended."""
+    write({'db': ':', 'job': script}, entries, f'{lines}\nat +0s end', 'names=db others=job watchdog=strict')
+    output = sim('run', *FILES, '--trace', 'messages', '--strict', code=code)
+    times = re.findall(r'(?m)^ *([\d.]+) +job +halts', output.split('VIOLATED')[0])
+    return output, [round(float(it), 1) for it in times]
+
+
+def policies():
+    third = 'mkdir /1 2>&- || mkdir /2 2>&- || exit 0; exit 1'
+    for policy in 'on-failure', 'On-Failure:2':
+        expect(policy, run_job(third, f'job.restart = {policy}\njob.once = yes')[1], [0, 0.1, 0.3])
+    for policy, ends in ('no', [0]), ('on-failure:1', [0, 0.1]):
+        output, times = run_job(third, f'job.restart = {policy}\njob.once = yes', code=1)
+        expect(policy, times, ends)
+        expect_text(policy, output, 'job has ended with exit code 1')
+    expect('always', run_job('exit 0', 'job.restart = unless-stopped', 'at 2s')[1], [0, 0.1, 0.3, 0.7, 1.5])
+    expect_text('on-failure after 0', run_job('exit 0', 'job.restart = on-failure', code=1)[0], 'NAME.once = yes')
+    expect_text('another host', run_job('exit 0', 'db.restart = always', code=1)[0], 'job has ended with exit code 0')
+    expect_text('a job that never succeeds',
+                run_job('exit 1', 'job.restart = on-failure\njob.once = yes', 'at 60s', 1)[0], 'job has not come up')
+    expect_text('the limit after a fault', run_job('mkdir /1 || exit 1', 'job.restart = on-failure:2',
+                                                   'at 1s restart job\nat +9s', 1)[0], 'does not start it again')
+
+
+def jobs():
+    """With once = auto, only a program that does not look like a server may end."""
+    Path('main.c').write_text("""#include <netinet/in.h>
+#include <poll.h>
+int main(void) {
+    struct sockaddr_in name = {AF_INET, 80};
+    struct pollfd file = {socket(AF_INET, SOCK_STREAM, 0), POLLIN};
+    return bind(file.fd, (void *)&name, sizeof(name)) || listen(file.fd, 1) || poll(&file, 1, 10);
+}
+""")
+    execute('cc', '-static', '-o', make_root() / 'bin/listen', 'main.c')
+    expect('a job', run_job('echo error: not yet; sleep 2; exit 0', 'job.once = auto')[1], [2])
+    for script, lines in (('listen; exit', 'at 9s'), ('echo error: no queue; exit 0', 'at 9s'),
+                          ('sleep 2; exit 0', 'at 1s restart db\nat +9s')):
+        expect_text(script, run_job(script, 'job.once = auto', lines, 1)[0], 'job has ended with exit code 0')
+    for once, is_idle in ('yes', False), ('auto', True):
+        write({'db': ':', 'job': 'exit 0'}, f'job.once = {once}\nclient = sleep 99')
+        Path('test.scn').write_text('cluster programs names=db others=job service=kv\nclient c1\nrun 1s\n')
+        expect(f'a silent job with {once}', 'of job never listened' in sim('run', *FILES), is_idle)
+
+
 def shared_sockets():
     """A host reaches its own socket on a shared volume, even a stale one, but not that of another host."""
     Path('main.c').write_text("""#include <sys/socket.h>
@@ -298,6 +386,7 @@ def mistakes():
         'db.names = a,b': 'between blanks',
         'db.environment = A': 'KEY=VALUE',
         'db.once = maybe': 'yes or no',
+        'db.restart = on-failure:x': 'on-failure:COUNT',
         'db.after = nobody': 'a host that the scenario lacks',
         'db.ready = missing': 'health check.*missing: No such file',
         'db.tests = /missing': 'the root has no such',
@@ -323,6 +412,6 @@ def mistakes():
 
 
 main([
-    settings, users, disks, unsafe_syncs, shares, shared_sockets, order, many_hosts, templates, isolation, replay,
-    killed, static_program, mistakes
+    settings, users, disks, unsafe_syncs, shares, filled_volumes, temporary_files, policies, jobs, shared_sockets,
+    order, many_hosts, templates, isolation, replay, killed, static_program, mistakes
 ])

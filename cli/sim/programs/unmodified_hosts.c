@@ -5,11 +5,11 @@
 #include "command/command.h"
 #include "sim/programs/hosts.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 #define MANUAL          " (docs/simulate/images.md)"
@@ -51,6 +51,12 @@ static void tidy_path(char *path)
         }
     }
     *to = 0;
+}
+
+static bool is_tmp(char *path)
+{
+    tidy_path(path);
+    return strcmp(path, "/tmp") == 0;
 }
 
 static bool take_target(const char *place, char *path, size_t most)
@@ -101,6 +107,14 @@ static bool take_source(const char *place, char **word, bool is_root)
 
 /* ---- entries ---- */
 
+static const char *lower(char *word)
+{
+    for (char *at = word; *at != 0; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    return word;
+}
+
 static bool take_word(const char *place, enum part_kind kind, char **words, uint32_t nth)
 {
     char *word = words[nth];
@@ -112,6 +126,11 @@ static bool take_word(const char *place, enum part_kind kind, char **words, uint
         return take_source(place, &words[nth], true);
     case PART_DISK:
         return take_target(place, word, DISK_PATH_BYTES);
+    case PART_TMPFS:
+    case PART_EMPTY:
+        return take_target(place, word, PATH_MAX / 2);
+    case PART_FILL:
+        return is_tmp(word) || take_target(place, word, PATH_MAX / 2);
     case PART_SHARE:
         return nth % 2 == 1
                    ? take_target(place, word, PATH_MAX / 2)
@@ -136,8 +155,14 @@ static bool take_word(const char *place, enum part_kind kind, char **words, uint
         return (word[0] != '=' && strchr(word, '=') != NULL) ||
                refuse(place, word, "expected KEY=VALUE; put quotes around a value with blanks");
     case PART_ONCE:
-        return strcasecmp(word, "yes") == 0 || strcasecmp(word, "no") == 0 ||
-               refuse(place, word, "expected yes or no: may the program exit when it is done?");
+        return strcmp(lower(word), "yes") == 0 || strcmp(word, "no") == 0 ||
+               strcmp(word, "auto") == 0 ||
+               refuse(place, word,
+                      "expected auto, yes or no: may the program exit when it is done?");
+    case PART_POLICY:
+        return host_parse_policy(lower(word), &(struct host_policy){0}) ||
+               refuse(place, word,
+                      "expected no, always, unless-stopped, on-failure or on-failure:COUNT");
     default:
         return true;
     }
@@ -159,7 +184,7 @@ static const char *check_count(enum part_kind kind, uint32_t count)
                    : "expected the numbers of a user, of its group, and of up to 32 further groups";
     }
     return count > 1 && (kind == PART_ROOT || kind == PART_DIRECTORY || kind == PART_ADDRESS ||
-                         kind == PART_ONCE)
+                         kind == PART_ONCE || kind == PART_POLICY)
                ? "expected one word; put quotes around a path with blanks"
                : NULL;
 }
@@ -189,7 +214,7 @@ bool unmodified_check_host_entry(const char *place, enum part_kind kind, char **
             return false;
         }
     }
-    if (kind == PART_ONCE && count > 0 && strcasecmp(words[0], "no") == 0) {
+    if (kind == PART_ONCE && count > 0 && strcmp(words[0], "no") == 0) {
         free(words[0]);
         words[0] = NULL;
     }

@@ -8,6 +8,7 @@
 #include "base/ensure.h"
 #include "base/hash.h"
 #include "base/strings.h"
+#include "sim/programs/kernel/root.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -76,7 +77,9 @@ static int64_t listing_read(struct kernel *kernel, int folder, const struct stat
     while ((len = getdents64(folder, buffer, READ_BYTES)) > 0) {
         for (ssize_t at = 0; at < len; at += entry->d_reclen) {
             entry = (const void *)(buffer + at);
-            listing_add(listing, folder, entry);
+            if (!root_hides_name(kernel, status, entry->d_name)) {
+                listing_add(listing, folder, entry);
+            }
         }
     }
     if (len < 0) {

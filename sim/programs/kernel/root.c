@@ -30,6 +30,7 @@ struct root {
     struct map numbers; /* from the device and the number of a file to the one that is shown */
     uint64_t counts[2]; /* of the files and the folders among them */
     struct bump texts;
+    struct bytes tmp_files; /* in `texts` */
 };
 
 /* ---- the start and the end ---- */
@@ -56,17 +57,61 @@ static void add_mount(struct root *root, struct tracer_mount mount)
     root->mounts[at] = mount;
 }
 
-/* Of two mounts on one path, the disk is on top, because it begins with the files of the copy. */
-static void list_mounts(struct root *root, const struct program_host *host)
+/* The path of an open file without links, which this closes; NULL if it is not open. */
+static const char *take_real_path(struct root *root, int file)
 {
+    char link[40];
+    char path[PATH_BYTES] = {0};
+    ssize_t len;
+
+    if (file < 0) {
+        return NULL;
+    }
+    snprintf(link, sizeof(link), "/proc/self/fd/%d", file);
+    len = readlink(link, path, sizeof(path) - 1);
+    close(file);
+    return len > 0 ? join(root, path, "") : NULL;
+}
+
+/* The folder of the first image that fills the volume, even if its host starts later; or NULL. */
+static const char *find_content(const struct kernel *kernel, const char *volume)
+{
+    const char *content = NULL;
+
+    for (uint32_t p = 0; content == NULL && p < GUEST_PROCESS_MAX; p++) {
+        const struct program_host *host = kernel->hosts->at[p];
+
+        if (host_root(host) == NULL) {
+            continue;
+        }
+        for (const char *const *pair = host_entry(host, PART_SHARE);
+             content == NULL && *pair != NULL; pair += 2) {
+            if (strcmp(pair[0], volume) == 0 && host_has_word(host, PART_FILL, pair[1])) {
+                content = take_real_path(kernel->root, root_open_folder(host_root(host), pair[1]));
+            }
+        }
+    }
+    return content;
+}
+
+/* Of two mounts on one path, the disk is on top, because it begins with the files of the copy. */
+static void list_mounts(const struct kernel *kernel, const struct program_host *host)
+{
+    struct root *root = kernel->root;
+
     for (const char *const *pair = host_entry(host, PART_COPY); *pair != NULL; pair += 2) {
-        add_mount(root, (struct tracer_mount){TRACER_COPY, pair[0], pair[1]});
+        add_mount(root, (struct tracer_mount){TRACER_COPY, pair[0], pair[1], NULL});
     }
     for (const char *const *pair = host_entry(host, PART_SHARE); *pair != NULL; pair += 2) {
-        add_mount(root, (struct tracer_mount){TRACER_SHARE, pair[0], pair[1]});
+        add_mount(root, (struct tracer_mount){TRACER_SHARE, pair[0], pair[1],
+                                              find_content(kernel, pair[0])});
+    }
+    for (const char *const *path = host_entry(host, PART_TMPFS); *path != NULL; path++) {
+        add_mount(root, (struct tracer_mount){TRACER_TMPFS, NULL, *path, NULL});
     }
     for (const char *const *path = host_entry(host, PART_DISK); *path != NULL; path++) {
-        add_mount(root, (struct tracer_mount){TRACER_DISK, join(root, PARTS_DATA, *path), *path});
+        add_mount(root,
+                  (struct tracer_mount){TRACER_DISK, join(root, PARTS_DATA, *path), *path, NULL});
     }
 }
 
@@ -110,12 +155,20 @@ bool root_boot(struct kernel *kernel, struct tracer_launch *launch, struct text 
                                         .number = kernel->number,
                                         .directory = host_entry(host, PART_DIRECTORY)[0],
                                         .mounts = root->mounts,
-                                        .ids = root->ids};
+                                        .ids = root->ids,
+                                        .keeps_tmp = host_has_word(host, PART_FILL, "/tmp")};
     root->launch.directory = root->launch.directory == NULL ? "/" : root->launch.directory;
     for (const char *const *id = host_entry(host, PART_USER); *id != NULL; id++) {
         root->ids[root->launch.id_count++] = (uint32_t)strtoul(*id, NULL, 10);
     }
-    list_mounts(root, host);
+    list_mounts(kernel, host);
+    bytes_init(&root->tmp_files, &root->texts.mem);
+    if (root->launch.keeps_tmp && !root_list_tmp(kernel, &root->tmp_files, why)) {
+        return false;
+    }
+    ENSURE(!root->tmp_files.failed);
+    root->launch.tmp_files = (const void *)root->tmp_files.at;
+    root->launch.tmp_file_count = (uint32_t)(root->tmp_files.len / sizeof(struct tracer_file));
     launch->root = &root->launch;
     return true;
 }
@@ -131,21 +184,26 @@ int root_open(int root, const char *path, int flags)
     return (int)found;
 }
 
+int root_open_folder(const char *top, const char *path)
+{
+    const int root = open(top, O_PATH | O_CLOEXEC);
+    const int folder = root < 0 ? -1 : root_open(root, path[0] == 0 ? "/" : path, O_DIRECTORY);
+
+    if (root >= 0) {
+        close(root);
+    }
+    return folder;
+}
+
 void root_find_mounts(struct kernel *kernel)
 {
     struct root *root = kernel->root;
 
     for (uint32_t i = 0; root != NULL && i < root->launch.mount_count; i++) {
-        const int place = root_open(kernel->volume->root, root->mounts[i].path, O_PATH);
-        char link[40];
-        char path[PATH_BYTES] = {0};
+        const char *given = root->mounts[i].path;
+        const char *real = take_real_path(root, root_open(kernel->volume->root, given, O_PATH));
 
-        snprintf(link, sizeof(link), "/proc/self/fd/%d", place);
-        root->real_paths[i] = readlink(link, path, sizeof(path) - 1) > 0 ? join(root, path, "")
-                                                                         : root->mounts[i].path;
-        if (place >= 0) {
-            close(place);
-        }
+        root->real_paths[i] = real == NULL ? given : real;
     }
 }
 
@@ -218,6 +276,16 @@ void root_note_input(const struct kernel *kernel, void (*note)(const char *path)
     }
 }
 
+/* An entrypoint that empties /tmp would otherwise remove the simulated disk. */
+bool root_hides_name(const struct kernel *kernel, const struct stat *folder, const char *name)
+{
+    struct stat tmp;
+
+    return kernel->root != NULL && kernel->root->launch.keeps_tmp && tracer_is_own_name(name) &&
+           place_stat(kernel, "/tmp", &tmp) && tmp.st_dev == folder->st_dev &&
+           tmp.st_ino == folder->st_ino;
+}
+
 /* A refused connection would otherwise look like a bug of the other host. A host with a socket of
  * its own on a shared volume may find that one stale, so it gets no report. */
 int64_t root_use_socket(struct thread *thread, const char *path, bool creates)
@@ -284,7 +352,8 @@ static void put_advice(const struct program_host *host, const char *folder, stru
     text_format(why, " to the entry %s.disk", host->owner);
 }
 
-/* Syncs of a folder alone protect no data, and neither do those of the lock files in /run. */
+/* Syncs of a folder alone protect no data, and neither do those of the lock files in /run, or
+ * those on a tmpfs, which each start empties. */
 void root_question_sync(struct thread *thread, int descriptor)
 {
     struct kernel *kernel = thread->kernel;
@@ -305,7 +374,8 @@ void root_question_sync(struct thread *thread, int descriptor)
     }
     mount = find_mount(kernel->root, path, &rest);
     shared = mount != NULL && mount->kind == TRACER_SHARE;
-    if (programs_accept(kernel->setup->programs, shared ? HOST_SHARED_FSYNC : HOST_UNSAFE_FSYNC)) {
+    if ((mount != NULL && mount->kind == TRACER_TMPFS) ||
+        programs_accept(kernel->setup->programs, shared ? HOST_SHARED_FSYNC : HOST_UNSAFE_FSYNC)) {
         return;
     }
     kernel->has_unsafe_sync = true;

@@ -1,7 +1,10 @@
 /* root_disk.c - fills a folder of the entry `disk` with the files that the image has there, as
- * Docker does with a new volume. That happens before the first start, and after a wipe. */
+ * Docker does with a new volume. That happens before the first start, and after a wipe. The
+ * entry `fill` can do the same for /tmp. */
 #define _GNU_SOURCE
 #include "sim/programs/kernel/root.h"
+
+#include "base/ensure.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -14,7 +17,8 @@
 
 struct filling {
     struct kernel *kernel;
-    char name[NAME_BYTES]; /* on the disk */
+    struct bytes *list;    /* of struct tracer_file; NULL if the files go to the disk */
+    char name[NAME_BYTES]; /* in the root, without the first slash */
     uint64_t bytes, files;
     const char *mistake;
 };
@@ -31,12 +35,37 @@ static bool disk_has(const struct kernel *kernel, const char *name)
     return false;
 }
 
+static void put_on_list(const struct filling *filling, const struct stat *real, struct span bytes)
+{
+    struct fx *fx = filling->kernel->fx;
+    struct tracer_file file = {
+        .bytes = fx_copy(fx, bytes), .length = bytes.len, .has_status = true};
+    struct sim_file_status status;
+    char path[NAME_BYTES + 1];
+
+    if (strcmp(filling->name, "tmp/") == 0) { /* it stays open to all users */
+        return;
+    }
+    snprintf(path, sizeof(path), "/%s", filling->name);
+    volume_take_status(&status, real);
+    file.path = (const char *)fx_copy(fx, span_make(path, strlen(path) + 1)).at;
+    file.mode = status.mode;
+    file.user = status.user;
+    file.group = status.group;
+    ENSURE(file.path != NULL && file.bytes.len == bytes.len);
+    bytes_raw(filling->list, &file, sizeof(file));
+}
+
 static void put(const struct filling *filling, const struct stat *real, struct span bytes)
 {
     const struct kernel *kernel = filling->kernel;
     const struct file_view view = {.dir = DIR_DATA, .name = span_text(filling->name)};
     struct sim_file_status status;
 
+    if (filling->list != NULL) {
+        put_on_list(filling, real, bytes);
+        return;
+    }
     (void)sim_file_put(kernel->run->sim, kernel->number, view.dir, view.name, bytes);
     status = sim_file_get_status(kernel->run->sim, kernel->number, view.dir, view.name);
     volume_take_status(&status, real);
@@ -73,6 +102,19 @@ static int order_names(const struct dirent **one, const struct dirent **other)
     return strcmp((*one)->d_name, (*other)->d_name);
 }
 
+/* Does an entry give this folder other content than the one around it would? */
+static bool has_own_content(const struct filling *filling)
+{
+    const struct program_host *host = filling->kernel->setup->host;
+    char path[NAME_BYTES + 1];
+
+    snprintf(path, sizeof(path), "/%.*s", (int)strlen(filling->name) - 1, filling->name);
+    if (!host_has_word(host, PART_DISK, path) && !host_has_word(host, PART_SHARE, path)) {
+        return host_has_word(host, PART_TMPFS, path);
+    }
+    return host_has_word(host, PART_FILL, path) || host_has_word(host, PART_EMPTY, path);
+}
+
 static void copy_folder(struct filling *filling, int folder);
 
 /* Devices, pipes and sockets are left out. */
@@ -90,10 +132,15 @@ static void copy_entry(struct filling *filling, int folder, const char *name)
     if (len + strlen(name) + 1 >= NAME_BYTES) {
         filling->mistake = "a path in it has more than 255 bytes";
     } else if (filling->bytes > COPIED_BYTES_MAX || ++filling->files > COPIED_FILES_MAX) {
-        filling->mistake = "the folders of `disk` may begin with 256 MiB and 10,000 files at most";
+        filling->mistake =
+            filling->list != NULL
+                ? "/tmp may begin with 256 MiB and 10,000 files at most"
+                : "the folders of `disk` may begin with 256 MiB and 10,000 files at most";
     } else if (S_ISDIR(status.st_mode)) {
         memcpy(stpcpy(filling->name + len, name), "/", 2);
-        copy_folder(filling, openat(folder, name, O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+        if (!has_own_content(filling)) {
+            copy_folder(filling, openat(folder, name, O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+        }
     } else if (S_ISREG(status.st_mode) || S_ISLNK(status.st_mode)) {
         memcpy(filling->name + len, name, strlen(name) + 1);
         copy_content(filling, folder, name, &status);
@@ -129,25 +176,22 @@ static void copy_folder(struct filling *filling, int folder)
     }
 }
 
-/* The folder that the program would otherwise see at this path; -1 if there is none. */
+/* The folder with which a volume at this path begins; -1 if there is none. */
 static int open_covered(const struct program_host *host, const char *path)
 {
-    const char *const *copy = host_find_copy(host, path);
-    const int top = open(copy == NULL ? host_root(host) : copy[0], O_PATH | O_CLOEXEC);
-    const char *rest = copy == NULL ? path : host_path_below(path, copy[1]);
-    const int folder = top < 0 ? -1 : root_open(top, rest[0] == 0 ? "/" : rest, O_DIRECTORY);
+    const char *const *copy =
+        host_has_word(host, PART_FILL, path) ? NULL : host_find_copy(host, path);
 
-    if (top >= 0) {
-        close(top);
-    }
-    return folder;
+    return copy == NULL ? root_open_folder(host_root(host), path)
+                        : root_open_folder(copy[0], host_path_below(path, copy[1]));
 }
 
 static void fill_folder(struct filling *filling, const char *path)
 {
-    const struct stat plain = {.st_mode = S_IFDIR | 0755, .st_uid = geteuid(), .st_gid = getegid()};
+    const struct program_host *host = filling->kernel->setup->host;
 
     for (const char *end = path; *end != 0 && filling->mistake == NULL;) {
+        struct stat status = {.st_mode = S_IFDIR | 0755, .st_uid = geteuid(), .st_gid = getegid()};
         int covered;
 
         end += 1 + strcspn(end + 1, "/");
@@ -155,13 +199,27 @@ static void fill_folder(struct filling *filling, const char *path)
         if (disk_has(filling->kernel, filling->name)) {
             continue;
         }
-        covered = *end == 0 ? open_covered(filling->kernel->setup->host, path) : -1;
-        if (covered >= 0) {
+        covered = *end == 0 ? open_covered(host, path) : -1;
+        if (covered >= 0 && !host_has_word(host, PART_EMPTY, path)) {
             copy_folder(filling, covered);
-        } else {
-            put(filling, &plain, (struct span){0});
+            continue;
         }
+        if (covered >= 0) { /* the owner stays, or the user of the image could not write there */
+            (void)fstat(covered, &status);
+            close(covered);
+        }
+        put(filling, &status, (struct span){0});
     }
+}
+
+static bool has_succeeded(const struct filling *filling, const char *target, struct text *why)
+{
+    if (filling->mistake != NULL) {
+        text_str(why, "cannot be started: copying /");
+        text_quoted(why, span_text(filling->name));
+        text_format(why, " to %s: %s", target, filling->mistake);
+    }
+    return filling->mistake == NULL;
 }
 
 /* An outer folder comes first, since an inner one would make it look filled. */
@@ -177,10 +235,16 @@ bool root_fill_disk(struct kernel *kernel, struct text *why)
             }
         }
     }
-    if (filling.mistake != NULL) {
-        text_str(why, "cannot be started: copying /");
-        text_quoted(why, span_text(filling.name));
-        text_format(why, " to its simulated disk: %s", filling.mistake);
+    return has_succeeded(&filling, "its simulated disk", why);
+}
+
+bool root_list_tmp(struct kernel *kernel, struct bytes *files, struct text *why)
+{
+    struct filling filling = {.kernel = kernel, .list = files, .name = "tmp/"};
+    const int folder = root_open_folder(host_root(kernel->setup->host), "/tmp");
+
+    if (folder >= 0) {
+        copy_folder(&filling, folder);
     }
-    return filling.mistake == NULL;
+    return has_succeeded(&filling, "its /tmp", why);
 }

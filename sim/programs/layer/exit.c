@@ -2,6 +2,7 @@
  * docs/simulate/exits.md has the same table. */
 #include "sim/programs/layer/exits.h"
 
+#include "sim/programs/hosts.h"
 #include "sim/programs/layer/action.h"
 #include "sim/programs/layer/jobs.h"
 #include "sim/programs/layer/order.h"
@@ -122,7 +123,7 @@ static void accept_end(struct run *run, const struct end *end)
 static bool has_finished(struct run *run, const struct end *end)
 {
     return end->whole && end->code == 0 && !was_told_to_stop(run, end) &&
-           order_may_exit(run, end->process);
+           order_is_done(run, end->process);
 }
 
 static void retire(struct run *run, const struct end *end)
@@ -147,13 +148,18 @@ static bool is_supervised(const struct run *run, const struct end *end)
     return run_supervisor_us(run, end->process) >= 0;
 }
 
+static bool is_declined(const struct run *run, const struct end *end)
+{
+    return exits_of(run)->lives[end->process].now.declined;
+}
+
 /* Only a supervisor repeats a first start, and it takes exit code 0 for work that is done. Once
  * there are faults, a client may need more time than any server. */
 static bool is_failed_start(struct run *run, const struct end *end)
 {
     const bool client = run->processes[end->process].client;
 
-    if (!end->whole || run_has_served(run, end->process)) {
+    if (!end->whole || run_has_served(run, end->process) || is_declined(run, end)) {
         return false;
     }
     if (is_supervised(run, end) || end->announced) {
@@ -267,6 +273,20 @@ static bool is_any_other(struct run *run, const struct end *end)
     return true;
 }
 
+static const char *advise_on_exit(const struct run *run, const struct end *end)
+{
+    if (end->code == 0 && !run->processes[end->process].client &&
+        host_root(guest_hosts(run->guest_run)->at[end->process]) != NULL) {
+        return "if it is a one-time job, add NAME.once = yes to the programs file; if something "
+               "restarts it, add NAME.restart = always";
+    }
+    if (is_declined(run, end)) {
+        return "its entry `restart` does not start it again after this exit";
+    }
+    return "no disk fault explains this exit; if it is by design, add supervisor=1s to the "
+           "`cluster` line, or for a client to its `client` line";
+}
+
 /* Without the watchdog, a later line may start the program again, and so expect this exit. */
 static void question(struct run *run, const struct end *end)
 {
@@ -285,11 +305,12 @@ static void question(struct run *run, const struct end *end)
     }
     note_death(run, end);
     if (run_watchdog(run) == SCN_WATCHDOG_STRICT) {
-        fail(run, end, "has ended",
-             "no disk fault explains this exit; if it is by design, add supervisor=1s to the "
-             "`cluster` line, or for a client to its `client` line");
+        fail(run, end, "has ended", advise_on_exit(run, end));
     } else if (run_watchdog(run) == SCN_WATCHDOG_ON) {
-        warn(run, end, "has exited, and has no supervisor=; it ended with");
+        warn(run, end,
+             is_declined(run, end)
+                 ? "has exited, and its entry `restart` does not start it again; it ended with"
+                 : "has exited, and has no supervisor=; it ended with");
         if (!is_application(run, process)) {
             (void)run_restart(run, process, false);
         }
@@ -407,6 +428,7 @@ void run_take_life_event(struct run *run, const struct sim_event *event)
                           .whole = true};
 
         life->rests = false;
+        run_apply_policy(run, process, end.code);
         judge(run, &end, life->now.symptom);
     }
 }

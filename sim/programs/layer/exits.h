@@ -28,6 +28,7 @@ struct run_life {
         struct life_ports awaited; /* see guest_awaits_connections */
         uint32_t announcement;     /* the entry of intended-exit= that has explained an end, or 0 */
         uint64_t announced_us;     /* when it first did */
+        bool declined;             /* its entry `restart` does not start it again after this exit */
     } now;
     bool has_listened, has_sent, has_served; /* at any of its starts */
     bool failed_early;                       /* a start has failed before any fault */
@@ -45,12 +46,13 @@ struct run_life {
     } failure;
     uint64_t first_hurt_us; /* in its last life with a disk error or corruption, before `failure` */
     uint32_t failed_starts; /* in a row */
-    uint64_t failing_us;    /* when the first of those began */
-    uint64_t longest_failure_us; /* how long such a start has lasted */
-    uint64_t probation_us;       /* how long it must run after its last error exit; 0: it has */
-    bool abandoned;              /* it keeps refusing corrupt files */
-    struct life_ports ports;     /* on which it must listen again */
-    uint64_t *sent_us;           /* by process; see guest_sent_us */
+    uint64_t restarts, back_off_us; /* by its entry `restart`: their number, and the last wait */
+    uint64_t failing_us;            /* when the first of those began */
+    uint64_t longest_failure_us;    /* how long such a start has lasted */
+    uint64_t probation_us;          /* how long it must run after its last error exit; 0: it has */
+    bool abandoned;                 /* it keeps refusing corrupt files */
+    struct life_ports ports;        /* on which it must listen again */
+    uint64_t *sent_us;              /* by process; see guest_sent_us */
 };
 
 /* A program, or one of its processes, has ended by itself. */
@@ -66,11 +68,11 @@ struct program_ending {
 struct run_exits {
     struct program_ending *endings; /* in the order of their times */
     uint32_t ending_count, ending_room;
-    struct run_life *lives; /* by process; NULL without programs */
-    bool watches_servers;   /* see guest_watch_servers */
-    bool crashed;           /* the finding is about a crash */
-    const char *advice;     /* for a finding about an exit */
-    struct span frame;      /* of that crash */
+    struct run_life *lives;         /* by process; NULL without programs */
+    bool watches_servers;           /* see guest_watch_servers */
+    bool crashed;                   /* the finding is about a crash */
+    const char *advice;             /* for a finding about an exit */
+    struct span frame;              /* of that crash */
     uint64_t recovery_us;
 };
 
@@ -129,7 +131,9 @@ void run_note_failed_start(struct run *run, uint32_t process, struct run_cited e
 /* A supervised server has exited with an error, and may do so after each start. */
 void run_begin_probation(struct run *run, uint32_t process);
 enum scn_watchdog run_watchdog(const struct run *run);
-/* The delay of supervisor=; -1 if the process has none. */
+/* The program has exited. Apply its entry `restart`, before the exit is judged. */
+void run_apply_policy(struct run *run, uint32_t process, uint64_t code);
+/* The delay of the entry `restart` or of supervisor=; -1 if nothing would start it again. */
 int64_t run_supervisor_us(const struct run *run, uint32_t process);
 /* Has the program got through its start? */
 bool run_has_served(const struct run *run, uint32_t process);

@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "sim/layers/layers.h"
 #include "sim/programs/layer/exits.h"
+#include "sim/programs/layer/order.h"
 #include "sim/programs/parts.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_evidence.h"
@@ -107,6 +108,9 @@ static bool is_lifeless(const struct run *run, uint32_t process)
 {
     const struct run_life *life = &exits_of(run)->lives[process];
 
+    if (order_may_exit(run, process) && run->processes[process].retired) {
+        return false; /* a job such as chown shows its work only by its exit */
+    }
     return run->scenario->guest->service != NULL && process < run->server_count &&
            sim_incarnation(run->sim, process) > 0 && !guest_hides(run->guest_run, process) &&
            !life->has_listened && !life->has_sent && !has_printed(run, process);

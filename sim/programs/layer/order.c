@@ -5,11 +5,13 @@
 #include "sim/programs/hosts.h"
 #include "sim/programs/layer/exits.h"
 #include "sim/runner/builtin.h"
+#include "sim/runner/evidence/runner_evidence.h"
 #include "sim/runner/lines/runner_chain.h"
 
 #define CHECK_GAP_US   125000u /* it doubles after each failure, since a check costs a process */
 #define GAP_DOUBLINGS  4u
 #define CHECK_LIMIT_US 30000000u
+#define LAST_WORDS_US  500000u
 
 static const char *const *entry_of(const struct run *run, uint32_t process, enum part_kind kind)
 {
@@ -19,9 +21,34 @@ static const char *const *entry_of(const struct run *run, uint32_t process, enum
     return host == NULL ? none : host_entry(host, kind);
 }
 
+static bool is_once(const struct run *run, uint32_t process, const char *value)
+{
+    const char *word = entry_of(run, process, PART_ONCE)[0];
+
+    return word != NULL && strcmp(word, value) == 0;
+}
+
 bool order_may_exit(const struct run *run, uint32_t process)
 {
-    return entry_of(run, process, PART_ONCE)[0] != NULL;
+    return is_once(run, process, "yes");
+}
+
+/* A worker that logs an exception and then runs out of work also exits with 0. */
+static bool ends_with_error(const struct run *run, uint32_t process)
+{
+    const uint32_t number = output_last_error(run, process);
+    const uint64_t at_us = number == 0 ? 0 : output_of(run)->entries[number - 1].at_us;
+
+    return number != 0 && at_us >= run->processes[process].started_us &&
+           at_us + LAST_WORDS_US >= sim_now(run->sim);
+}
+
+/* After a fault, nothing tells the end of a job from that of a worker that has lost its queue. */
+bool order_is_done(const struct run *run, uint32_t process)
+{
+    return order_may_exit(run, process) ||
+           (is_once(run, process, "auto") && evidence_faults(run_evidence(run)) == 0 &&
+            !exits_of(run)->lives[process].has_listened && !ends_with_error(run, process));
 }
 
 /* ---- the order of starts ---- */
@@ -73,6 +100,7 @@ void order_retire(struct run *run, uint32_t process)
 {
     run->processes[process].retired = true;
     run->processes[process].stopped = true;
+    exits_of(run)->lives[process].failed_starts = 0;
     guest_program_works(run->guest_run, process);
     take_progress(run);
 }

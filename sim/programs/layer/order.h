@@ -12,7 +12,10 @@ struct run_order *order_of(const struct run *run);
 
 void order_begin(struct run *run);
 void order_take_start(struct run *run, uint32_t process);
+/* With once = yes. */
 bool order_may_exit(const struct run *run, uint32_t process);
+/* The program exits with 0. Has it done its work, according to its entry `once`? */
+bool order_is_done(const struct run *run, uint32_t process);
 /* Such a program has exited with 0. */
 void order_retire(struct run *run, uint32_t process);
 

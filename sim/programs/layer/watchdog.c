@@ -3,6 +3,7 @@
 #include "sim/programs/layer/exits.h"
 
 #include "base/minmax.h"
+#include "sim/programs/hosts.h"
 #include "sim/programs/layer/jobs.h"
 #include "sim/programs/layer/order.h"
 #include "sim/runner/builtin.h"
@@ -20,17 +21,59 @@
 #define BACK_OFF_DOUBLINGS 4u
 #define ROUND_US           500000u /* between two looks at the servers */
 #define SETTLED_US         1000000u
+#define POLICY_WAIT_US     100000u
+#define POLICY_RESET_US    10000000u
 
 enum scn_watchdog run_watchdog(const struct run *run)
 {
     return (enum scn_watchdog)run->scenario->common_args[SCN_CLUSTER_WATCHDOG].number;
 }
 
+/* ---- supervisors ---- */
+
+static uint64_t uptime_us(const struct run *run, uint32_t process)
+{
+    return sim_now(run->sim) - run->processes[process].started_us;
+}
+
+static bool find_policy(const struct run *run, uint32_t process, struct host_policy *policy)
+{
+    const struct program_host *host = guest_hosts(run->guest_run)->at[process];
+
+    return host != NULL && host_entry(host, PART_POLICY)[0] != NULL &&
+           host_parse_policy(host_entry(host, PART_POLICY)[0], policy);
+}
+
+/* Docker's waits grow to a minute, which would look like a server that does not recover.
+ * Source: Moby, restartmanager.ShouldRestart. */
+void run_apply_policy(struct run *run, uint32_t process, uint64_t code)
+{
+    struct run_life *life = &exits_of(run)->lives[process];
+    const uint64_t longer_us = MIN(2 * life->back_off_us, exits_of(run)->recovery_us / 4);
+    struct host_policy policy;
+
+    if (!find_policy(run, process, &policy)) {
+        return;
+    }
+    life->now.declined =
+        policy.when == HOST_RESTART_ON_FAILURE &&
+        (code == 0 || (policy.count_max > 0 && life->restarts >= policy.count_max));
+    life->back_off_us = uptime_us(run, process) >= POLICY_RESET_US ? POLICY_WAIT_US
+                                                                   : MAX(longer_us, POLICY_WAIT_US);
+}
+
 int64_t run_supervisor_us(const struct run *run, uint32_t process)
 {
     const struct scenario *scenario = run->scenario;
     const struct scn_arg *arg = &scenario->common_args[SCN_CLUSTER_SUPERVISOR];
+    struct host_policy policy;
 
+    if (find_policy(run, process, &policy)) {
+        const struct run_life *life = &exits_of(run)->lives[process];
+
+        return policy.when == HOST_RESTART_NO || life->now.declined ? -1
+                                                                    : (int64_t)life->back_off_us;
+    }
     if (!run->processes[process].client) {
         return arg->given ? arg->number : -1;
     }
@@ -46,12 +89,17 @@ int64_t run_supervisor_us(const struct run *run, uint32_t process)
     return -1;
 }
 
-/* ---- signs of life ---- */
-
-static uint64_t uptime_us(const struct run *run, uint32_t process)
+static bool has_supervised_server(const struct run *run)
 {
-    return sim_now(run->sim) - run->processes[process].started_us;
+    for (uint32_t p = 1; p < run->server_count; p++) {
+        if (run_supervisor_us(run, p) >= 0) {
+            return true;
+        }
+    }
+    return run_supervisor_us(run, 0) >= 0;
 }
+
+/* ---- signs of life ---- */
 
 void run_note_served(struct run *run, uint32_t process)
 {
@@ -128,6 +176,7 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
     if (!run->processes[process].client) {
         run_note_restart(run);
     }
+    exits_of(run)->lives[process].restarts += supervised ? 1 : 0;
     run_twins_prepare(run, process);
     sim_start(sim, process);
 }
@@ -337,10 +386,13 @@ void run_watchdog_begin(struct run *run)
     guest_check_counts(run->guest_run, run_find_check(run, OUTPUT_HANG_CHECK));
     exits->recovery_us = exits->watches_servers ? exits->recovery_us : RECOVERY_USUAL_US;
     exits->lives = run_get(run, run->process_count * sizeof(*exits->lives));
-    for (uint32_t p = 0; exits->lives != NULL && p < run->process_count; p++) {
+    if (exits->lives == NULL) {
+        return;
+    }
+    for (uint32_t p = 0; p < run->process_count; p++) {
         exits->lives[p].sent_us = run_get(run, run->process_count * sizeof(uint64_t));
     }
-    if (guest_has_watchdog(run->guest_run) || run_supervisor_us(run, 0) >= 0 ||
+    if (guest_has_watchdog(run->guest_run) || has_supervised_server(run) ||
         asks_recovered(run->scenario)) {
         sim_schedule(run->sim, ROUND_US, look_at_servers, run, 0);
     }
@@ -378,7 +430,8 @@ static bool is_unwatched(const struct run *run, uint32_t process)
     return exits_of(run)->watches_servers && guest_has_watchdog(run->guest_run) &&
            process < run->server_count && sim_is_program(run->sim, process) &&
            !guest_hides(run->guest_run, process) && !guest_is_away(run->guest_run, process) &&
-           !order_may_exit(run, process) && (!lives[process].watched || lives[process].mute);
+           !order_may_exit(run, process) && !run->processes[process].retired &&
+           (!lives[process].watched || lives[process].mute);
 }
 
 void run_watchdog_review(struct run *run, uint32_t process)

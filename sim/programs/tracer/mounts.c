@@ -164,12 +164,32 @@ static bool set_status(const struct tracer_file *file)
             (S_ISLNK(file->mode) || chmod(file->path, file->mode & 07777) == 0));
 }
 
+const char *mounts_make_files(const struct tracer_file *files, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (!mounts_make_file(&files[i])) {
+            return "copying the simulated disk";
+        }
+    }
+    for (uint32_t i = count; i-- > 0;) { /* a folder's mode may lock its content */
+        if (!set_status(&files[i])) {
+            return "setting the modes and owners of the simulated disk";
+        }
+    }
+    return NULL;
+}
+
 /* ---- mounts ---- */
 
 bool mounts_add(const char *source, const char *path, const char *type, unsigned long flags,
                 const char *options)
 {
     return syscall(SYS_mount, source, path, type, flags, options) == 0;
+}
+
+bool mounts_add_tmpfs(const char *path)
+{
+    return mounts_add("tmpfs", path, "tmpfs", MS_NOSUID, "size=4g");
 }
 
 static bool attach(int tree, const char *path)
@@ -191,7 +211,7 @@ static bool cover(const char *folder, const char *const *paths, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         trees[i] = (int)syscall(SYS_open_tree, AT_FDCWD, paths[i], OPEN_TREE_CLONE | AT_RECURSIVE);
     }
-    if (!mounts_add("tmpfs", folder, "tmpfs", MS_NOSUID, "size=4g")) {
+    if (!mounts_add_tmpfs(folder)) {
         return false;
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -297,7 +317,9 @@ static const char *lock_host(void)
 /* An image keeps its own /run, in which it may have prepared folders. */
 static const char *make_private(const struct tracer_launch *launch, const struct mounts_plan *plan)
 {
-    if (!cover_as_planned("/tmp", plan)) {
+    const bool keeps_tmp = launch->root != NULL && launch->root->keeps_tmp;
+
+    if (!(keeps_tmp ? root_renew_tmp(launch->root) : cover_as_planned("/tmp", plan))) {
         return "mounting a private /tmp";
     }
     if (!make_devices()) {
@@ -363,15 +385,9 @@ const char *mounts_make(const struct tracer_launch *launch, const struct mounts_
         chmod(TRACER_CLOCK_FILE, 0666) != 0) { /* the program may change its user */
         return "creating the clock";
     }
-    for (uint32_t i = 0; i < launch->file_count; i++) {
-        if (!mounts_make_file(&launch->files[i])) {
-            return "copying the simulated disk";
-        }
-    }
-    for (uint32_t i = launch->file_count; i-- > 0;) { /* a folder's mode may lock its content */
-        if (!set_status(&launch->files[i])) {
-            return "setting the modes and owners of the simulated disk";
-        }
+    failed = mounts_make_files(launch->files, launch->file_count);
+    if (failed != NULL) {
+        return failed;
     }
     if (launch->root != NULL) {
         return root_attach(launch->root, trees);

@@ -2,29 +2,33 @@
  *
  * Each world has a *store*: a tmpfs in a mount namespace that only a descriptor keeps alive, so
  * nothing remains if the simulator is killed. It has the shared volumes, and for each host the
- * upper layers of its overlays. The image and the user's folders are only lower layers.
+ * upper layers of its overlays and perhaps its /tmp. The image and the user's folders are only
+ * lower layers.
  *
  * Nothing is created in an image before it has become the root, so its links cannot lead outside.
  * Apart from tracer_make_store, this runs in init, and must not allocate. */
 #define _GNU_SOURCE
 #include "sim/programs/tracer/tracer_in.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/mount.h>
 #include <sched.h>
 #include <signal.h>
+#include <stddef.h>
 #include <sys/sendfile.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#define STORE        "/sys" /* every Linux has this folder, and no image is kept in it */
-#define DETACH       2      /* MNT_DETACH, whose header conflicts with linux/mount.h */
-#define STORE_PATH   160u
-#define STORE_LIMITS "size=4g,mode=755"
+#define STORE         "/sys" /* every Linux has this folder, and no image is kept in it */
+#define DETACH        2      /* MNT_DETACH, whose header conflicts with linux/mount.h */
+#define STORE_PATH    160u
+#define STORE_LIMITS  "size=4g,mode=755"
+#define TMP_DEPTH_MAX 256u
 
 /* ---- the store ---- */
 
@@ -79,6 +83,15 @@ static const char *own_path(const struct tracer_root *root, uint32_t nth, const 
     return buffer;
 }
 
+static const char *join(const char *one, const char *other, char buffer[STORE_PATH])
+{
+    struct text text;
+
+    text_init(&text, buffer, STORE_PATH);
+    text_format(&text, "%s%s", one, other);
+    return buffer;
+}
+
 static bool take_status(const char *path, const struct stat *like)
 {
     return (chown(path, like->st_uid, like->st_gid) == 0 || errno == EINVAL) && /* not mapped */
@@ -87,9 +100,8 @@ static bool take_status(const char *path, const struct stat *like)
 
 /* The path of the lower layer stays out of the options, in which commas and colons have a meaning.
  * With xino, each mount would write to the log of Linux. In a user namespace, an overlay cannot use
- * the trusted attributes. */
-static bool mount_overlay(const struct tracer_root *root, uint32_t nth, const char *lower,
-                          char place[STORE_PATH])
+ * the trusted attributes. The paths of its folders in the store begin with `stem`. */
+static bool mount_overlay(const char *stem, const char *lower, char place[STORE_PATH])
 {
     char upper[STORE_PATH];
     char work[STORE_PATH];
@@ -98,9 +110,9 @@ static bool mount_overlay(const struct tracer_root *root, uint32_t nth, const ch
     struct stat status;
 
     if (chdir(lower) != 0 || stat(".", &status) != 0 ||
-        !mounts_make_folders(own_path(root, nth, "work/", work)) ||
-        !mounts_make_folders(own_path(root, nth, "place/", place)) ||
-        (mkdir(own_path(root, nth, "upper", upper), 0) == 0 && !take_status(upper, &status))) {
+        !mounts_make_folders(join(stem, "work/", work)) ||
+        !mounts_make_folders(join(stem, "place/", place)) ||
+        (mkdir(join(stem, "upper", upper), 0) == 0 && !take_status(upper, &status))) {
         return false;
     }
     text_init(&options, buffer, sizeof(buffer));
@@ -127,25 +139,68 @@ static bool copy_once(const char *source, const char *copy, const struct stat *s
 
 static int prepare_copy(const struct tracer_root *root, uint32_t nth, const char *source)
 {
+    char stem[STORE_PATH];
     char place[STORE_PATH];
     struct stat status;
     const bool good =
         stat(source, &status) == 0 &&
-        (S_ISDIR(status.st_mode) ? mount_overlay(root, nth, source, place)
+        (S_ISDIR(status.st_mode) ? mount_overlay(own_path(root, nth, "", stem), source, place)
                                  : copy_once(source, own_path(root, nth, "file", place), &status));
 
     return good ? clone_mount(place, 0) : -1;
 }
 
-/* Its mode is 0 until the first host has mounted it. */
-static int prepare_share(const char *volume)
+/* "/sys/filled-NAME/place": a folder of the overlay of a shared volume. */
+static const char *filled_path(const char *volume, const char *name, char buffer[STORE_PATH])
 {
-    char buffer[STORE_PATH];
-    struct text path;
+    struct text text;
 
-    text_init(&path, buffer, sizeof(buffer));
-    text_format(&path, STORE "/shared-%s", volume);
-    return mkdir(buffer, 0) == 0 || errno == EEXIST ? clone_mount(buffer, 0) : -1;
+    text_init(&text, buffer, STORE_PATH);
+    text_format(&text, STORE "/filled-%s/%s", volume, name);
+    return buffer;
+}
+
+/* The mode of an empty one is 0 until the first host has mounted it. */
+static int prepare_share(const struct tracer_mount *mount)
+{
+    char path[STORE_PATH];
+
+    if (mount->content != NULL) {
+        return clone_mount(filled_path(mount->source, "place", path), 0);
+    }
+    return mkdir(join(STORE "/shared-", mount->source, path), 0) == 0 || errno == EEXIST
+               ? clone_mount(path, 0)
+               : -1;
+}
+
+/* ---- mounts in the namespace of the store, which outlive a start ---- */
+
+static bool is_mounted(const char *path)
+{
+    struct stat store;
+    struct stat status;
+
+    return stat(STORE, &store) == 0 && stat(path, &status) == 0 && status.st_dev != store.st_dev;
+}
+
+/* All hosts must use one overlay, or they would see neither each other's changes nor locks. */
+static bool mount_filled(const struct tracer_mount *mount)
+{
+    char stem[STORE_PATH];
+    char place[STORE_PATH];
+
+    return mount->content == NULL || is_mounted(filled_path(mount->source, "place", place)) ||
+           mount_overlay(filled_path(mount->source, "", stem), mount->content, place);
+}
+
+/* It is no part of the root's overlay, because the model keeps the times of files only in the tmpfs
+ * that has the disk. Some servers use the time of a file in /tmp as a heartbeat. */
+static bool mount_tmp(const struct tracer_root *root)
+{
+    char path[STORE_PATH];
+
+    return is_mounted(own_path(root, 0, "tmp/", path)) ||
+           (mounts_make_folders(path) && mounts_add_tmpfs(path));
 }
 
 /* ---- inside the root ---- */
@@ -167,6 +222,9 @@ static bool attach_volume(const struct tracer_mount *mount, int tree)
     struct stat volume;
     struct stat covered;
 
+    if (mount->kind == TRACER_TMPFS) {
+        return make_folder(mount->path) && mounts_add_tmpfs(mount->path);
+    }
     if (mount->kind == TRACER_DISK) {
         tree = clone_mount(mount->source, 0);
     }
@@ -190,37 +248,45 @@ static bool lock_host(void)
     const struct mount_attr opened = {.attr_clr = MOUNT_ATTR_RDONLY};
 
     return syscall(SYS_mount_setattr, AT_FDCWD, "/", AT_RECURSIVE, &closed, sizeof(closed)) == 0 &&
-           syscall(SYS_mount_setattr, AT_FDCWD, STORE, 0, &opened, sizeof(opened)) == 0;
+           syscall(SYS_mount_setattr, AT_FDCWD, STORE, AT_RECURSIVE, &opened, sizeof(opened)) == 0;
 }
 
 bool root_join_store(const struct tracer_root *root)
 {
-    return setns(root->store, CLONE_NEWNS) == 0 && unshare(CLONE_NEWNS) == 0;
+    bool good = setns(root->store, CLONE_NEWNS) == 0 && (!root->keeps_tmp || mount_tmp(root));
+
+    for (uint32_t i = 0; good && i < root->mount_count; i++) {
+        good = mount_filled(&root->mounts[i]);
+    }
+    return good && unshare(CLONE_NEWNS) == 0;
 }
 
 /* The private /dev and /proc are later made from those of the machine. */
 const char *root_enter(const struct tracer_root *root, int trees[TRACER_MOUNTS_MAX])
 {
+    char stem[STORE_PATH];
     char place[STORE_PATH];
+    int temporary;
     int devices;
     int processes;
 
     if (!lock_host()) {
         return "making the host's files read-only (this needs Linux 5.12)";
     }
-    if (!mount_overlay(root, 0, root->folder, place)) {
+    if (!mount_overlay(own_path(root, 0, "", stem), root->folder, place)) {
         return "mounting an overlay on its root";
     }
     for (uint32_t i = 0; i < root->mount_count; i++) {
         const struct tracer_mount *mount = &root->mounts[i];
 
         trees[i] = mount->kind == TRACER_COPY    ? prepare_copy(root, i + 1, mount->source)
-                   : mount->kind == TRACER_SHARE ? prepare_share(mount->source)
+                   : mount->kind == TRACER_SHARE ? prepare_share(mount)
                                                  : 0;
         if (trees[i] < 0) {
             return mount->source;
         }
     }
+    temporary = root->keeps_tmp ? clone_mount(own_path(root, 0, "tmp", stem), 0) : -1;
     devices = clone_mount("/dev", AT_RECURSIVE);
     processes = clone_mount("/proc", AT_RECURSIVE);
     if (chdir(place) != 0 || syscall(SYS_pivot_root, ".", ".") != 0 ||
@@ -229,9 +295,50 @@ const char *root_enter(const struct tracer_root *root, int trees[TRACER_MOUNTS_M
     }
     return make_folder("/tmp") && make_folder("/sys") && make_folder("/etc") &&
                    make_folder("/dev") && make_folder("/proc") && move_to(devices, "/dev") &&
-                   move_to(processes, "/proc")
+                   move_to(processes, "/proc") && (!root->keeps_tmp || move_to(temporary, "/tmp"))
                ? NULL
                : "creating /tmp, /etc, /dev, /proc and /sys in its root";
+}
+
+bool tracer_is_own_name(const char *name)
+{
+    return strcmp(name, ".simulator") == 0 ||
+           strncmp(name, "simulated-", strlen("simulated-")) == 0;
+}
+
+/* At depth 0, this removes only the files of the simulator. It closes the folder. */
+// NOLINTNEXTLINE(misc-no-recursion): TMP_DEPTH_MAX limits it
+static bool clear_folder(int folder, uint32_t depth)
+{
+    _Alignas(struct dirent64) char buffer[1024];
+    const struct dirent64 *entry;
+    bool good = folder >= 0 && depth < TMP_DEPTH_MAX;
+    ssize_t len = 0;
+
+    while (good && (len = getdents64(folder, buffer, sizeof(buffer))) > 0) {
+        for (ssize_t at = 0; good && at < len; at += entry->d_reclen) {
+            const char *name = buffer + at + offsetof(struct dirent64, d_name);
+
+            entry = (const void *)(buffer + at);
+            if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0 ||
+                (depth == 0 && !tracer_is_own_name(name))) {
+                continue;
+            }
+            good = unlinkat(folder, name, 0) == 0 ||
+                   (clear_folder(openat(folder, name, O_DIRECTORY | O_NOFOLLOW), depth + 1) &&
+                    unlinkat(folder, name, AT_REMOVEDIR) == 0);
+        }
+    }
+    return close(folder) == 0 && good && len == 0;
+}
+
+/* No volume is mounted yet, so this removes nothing but files of the tmpfs. */
+bool root_renew_tmp(const struct tracer_root *root)
+{
+    if (access(TRACER_OWN_FOLDER, F_OK) == 0) {
+        return clear_folder(open("/tmp", O_DIRECTORY), 0);
+    }
+    return mounts_make_files(root->tmp_files, root->tmp_file_count) == NULL;
 }
 
 const char *root_attach(const struct tracer_root *root, const int trees[TRACER_MOUNTS_MAX])

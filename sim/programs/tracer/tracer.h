@@ -36,9 +36,11 @@ struct tracer_mount {
     enum {
         TRACER_COPY,  /* the source is a file or folder of the host, which never changes */
         TRACER_SHARE, /* it is the name of a folder in the store */
-        TRACER_DISK   /* it is a folder in the private /tmp */
+        TRACER_DISK,  /* it is a folder in the private /tmp */
+        TRACER_TMPFS  /* there is no source, and the folder is empty at each start */
     } kind;
     const char *source, *path;
+    const char *content; /* NULL, or the folder of the host with which a TRACER_SHARE begins */
 };
 /* A folder that the program gets in place of the host's files. Its changes go to the store. */
 struct tracer_root {
@@ -49,7 +51,12 @@ struct tracer_root {
     uint32_t mount_count;
     const uint32_t *ids; /* none, or the user, the group and further groups */
     uint32_t id_count;
+    bool keeps_tmp; /* /tmp is in the store, apart from the files of the simulator */
+    const struct tracer_file *tmp_files; /* with which it then begins */
+    uint32_t tmp_file_count;
 };
+/* Is this the name of a file of the simulator in /tmp? */
+bool tracer_is_own_name(const char *name);
 /* A descriptor that keeps the changes of several roots until it is closed; -1 with errno. */
 int tracer_make_store(void);
 
