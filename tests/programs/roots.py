@@ -293,6 +293,24 @@ def templates():
     expect_text('both commands', output, '(?s)prints: driver in /etc.*prints: check')
 
 
+def limits_of_commands():
+    """The model refuses chroot. A command that fails for that reason has no verdict, unlike a later one."""
+    ready = '''echo '{"antithesis_setup":{"status":"complete"}}' >$ANTITHESIS_OUTPUT_DIR/sdk.jsonl'''
+    Path('commands/main').mkdir(parents=True)
+    command = Path('commands/main/parallel_driver_a')
+    for before, text, fault, code in (('', 'chroot /data ls', '', 2), ('', 'chroot /data ls 2>&-', '', 2),
+                                      ('', 'sleep 2; chroot /data ls', 'at +1s restart db\n', 2),
+                                      ('', 'chroot /data ls; sleep 1; echo error: lost order; exit 1', '', 1),
+                                      ('chroot /data ls 2>&-; sleep 1', 'exit 1', '', 1)):
+        command.write_text(f'#!/bin/sh\n{text}\n')
+        command.chmod(0o755)
+        write({'db': ':', 'tester1': f'{before}\n{ready}; exec sleep 9999'},
+              'tester1.tests = /tests\ntester1.copy = {here}/commands /tests',
+              f'client tester1\nwhen formed\n{fault}at +9s', 'names=db service=tests')
+        wanted = 'VIOLATED test-command' if code == 1 else 'chroot.*does not support.*After that, .*driver_a has failed'
+        expect_text(text, sim('run', *FILES, code=code), wanted)
+
+
 def isolation():
     """The image has links to this machine's files in the places where the simulator creates files."""
     root, outside = make_root(), Path('outside').resolve()
@@ -413,5 +431,5 @@ def mistakes():
 
 main([
     settings, users, disks, unsafe_syncs, shares, filled_volumes, temporary_files, policies, jobs, shared_sockets,
-    order, many_hosts, templates, isolation, replay, killed, static_program, mistakes
+    order, many_hosts, templates, limits_of_commands, isolation, replay, killed, static_program, mistakes
 ])

@@ -73,6 +73,7 @@ struct run_exits {
     bool crashed;                   /* the finding is about a crash */
     const char *advice;             /* for a finding about an exit */
     struct span frame;              /* of that crash */
+    const struct task *failed_task; /* that the finding is about, or NULL */
     uint64_t recovery_us;
 };
 

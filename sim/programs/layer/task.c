@@ -21,6 +21,7 @@ void task_start(struct run *run, struct task *task)
         tasks->at[tasks->count++] = task;
         task->number = tasks->count;
         task->state = TASK_RUNS;
+        task->started_us = sim_now(run->sim);
         request(run, task, PROGRAM_ASK_TASK);
     }
 }
@@ -97,7 +98,7 @@ static void put_name_before_cause(struct run_output *output, struct span name)
     run_put_printable(span_text(cause), &text);
 }
 
-void task_report(struct run *run, const struct task *task, const char *check, struct span name)
+void task_report(struct run *run, struct task *task, const char *check, struct span name)
 {
     char buffer[sizeof(((struct sim_finding *)NULL)->why)];
     char how[60];
@@ -119,6 +120,9 @@ void task_report(struct run *run, const struct task *task, const char *check, st
         run_put_printable(span_text(error.words), &text);
     }
     output_of(run)->cited = error.cited;
+    task->error_line =
+        task->crash == CRASH_MEMORY ? 0 : error.cited.lines[error.cited.lines[0] == 0];
+    exits_of(run)->failed_task = task;
     if (task->crash != CRASH_NONE) {
         exits_of(run)->frame = exits_of(run)->lives[task->host].now.frame;
     }
@@ -131,6 +135,7 @@ void task_report_hang(struct run *run, const struct task *task, const char *chec
                       const char *why)
 {
     if (!sim_get_finding(run->sim, &(struct sim_finding){0})) {
+        exits_of(run)->failed_task = task;
         guest_fail_by(run->guest_run, check, task->host, "it does not end", span_text(why));
         put_name_before_cause(output_of(run), name);
     }

@@ -25,7 +25,9 @@ struct task {
     enum task_state state;
     uint32_t number; /* from 1 */
     bool doomed;
-    uint64_t code; /* as in FX_HALT */
+    uint64_t started_us;
+    uint32_t error_line; /* after task_report: the number of the entry with its error, or 0 */
+    uint64_t code;       /* as in FX_HALT */
     enum program_crash crash;
     struct span symptom; /* of that crash; may be empty */
 };
@@ -42,7 +44,7 @@ void task_start(struct run *run, struct task *task);
 /* Kill the task with all its descendants. `done` follows later. */
 void task_kill(struct run *run, struct task *task);
 /* Report a task that has just failed as a violation of the check. `name` begins its title. */
-void task_report(struct run *run, const struct task *task, const char *check, struct span name);
+void task_report(struct run *run, struct task *task, const char *check, struct span name);
 /* The same for one that should have ended by now. */
 void task_report_hang(struct run *run, const struct task *task, const char *check, struct span name,
                       const char *why);

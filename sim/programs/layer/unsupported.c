@@ -1,9 +1,11 @@
 /* unsupported.c - reports what unmodified programs have used and the simulator lacks.
  *
  * Such a call fails, and most programs then fall back. If a program exits or hangs because of it,
- * and does so without faults too, the run says nothing about the program, and has no verdict. */
+ * and does so without faults too, the run says nothing about the program, and has no verdict.
+ * The same holds for a test command that fails. */
 #include "sim/programs/layer/exits.h"
 
+#include "sim/programs/layer/task.h"
 #include "sim/programs/symptoms.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/world/misuse.h"
@@ -72,6 +74,11 @@ static bool has_exited(const struct run_report *report)
     return has_violated(report, OUTPUT_EXIT_CHECK);
 }
 
+static bool has_failed_command(const struct run *run, const struct run_report *report)
+{
+    return has_violated(report, OUTPUT_COMMAND_CHECK) && exits_of(run)->failed_task != NULL;
+}
+
 static bool has_hung(const struct run_report *report)
 {
     return !report->found && report->harm == RUN_HARM_LIVENESS;
@@ -128,12 +135,34 @@ static void find_suspect(struct run *run, const struct run_report *report, bool 
     }
 }
 
+/* The model knows only the host of a call, so the time tells whether the command has made it. A
+ * probe counts only if the error names it. */
+static void find_suspect_of_command(struct run *run)
+{
+    const struct task *task = exits_of(run)->failed_task;
+    const struct sim_refusals *refusals = refusals_of(run, task->host);
+    const struct sim_unsupported *use = output_find_named(run, task->error_line, refusals);
+
+    if (use == NULL || use->at_us < task->started_us) {
+        use = find_unnamed(run, task->host, true);
+    }
+    if (use != NULL && use->at_us >= task->started_us) {
+        output_of(run)->suspect = use;
+        output_of(run)->suspect_process = task->host;
+    }
+}
+
 void run_unsupported_report(struct run *run, const struct run_report *report)
 {
     for (uint32_t p = 0; p < run->process_count; p++) {
         list_uses(run, p);
     }
-    if (!report->inverted && !report->interrupted) {
+    if (report->inverted || report->interrupted) {
+        return;
+    }
+    if (has_failed_command(run, report)) {
+        find_suspect_of_command(run);
+    } else {
         find_suspect(run, report, true);
         find_suspect(run, report, false);
     }
@@ -200,7 +229,7 @@ static bool fails_without_faults(const struct run *run)
                                   &report)) {
         run_finish(calm, &report);
         fails = output_of(calm)->suspect != NULL && evidence_faults(run_evidence(calm)) == 0 &&
-                (has_exited(&report) || !has_got_on(calm));
+                (has_exited(&report) || has_failed_command(calm, &report) || !has_got_on(calm));
         run_close(calm);
     }
     run_drop(calm);
@@ -212,11 +241,17 @@ void run_unsupported_blame(struct run *run, struct run_report *report)
     const struct sim_unsupported *use = output_of(run)->suspect;
     const uint32_t process = output_of(run)->suspect_process;
     const struct sim_finding exit = report->finding;
-    const bool exited = has_exited(report);
+    const bool is_command = use != NULL && has_failed_command(run, report);
+    const bool exited = has_exited(report) || is_command;
     const bool gave_up = use != NULL && has_given_up(run, report, process);
     struct text why;
 
-    if (use == NULL || (evidence_faults(run_evidence(run)) > 0 && !fails_without_faults(run))) {
+    if (use == NULL) {
+        return;
+    }
+    /* A world without faults may never start that command. */
+    if (evidence_faults(run_evidence(run)) > 0 && (!is_command || use->harmless) &&
+        !fails_without_faults(run)) {
         return;
     }
     report->result = RUN_INVALID;
