@@ -1,5 +1,6 @@
 #include "sim/campaign/observer.h"
 
+#include "base/hash.h"
 #include "base/minmax.h"
 #include "sim/campaign/event_words.h"
 #include "sim/layers/layers.h"
@@ -10,23 +11,35 @@
 
 #define BURST_GAP_MS 1u /* events with at most this gap count as one burst */
 
+static struct event_kind *find_kind(struct calibration *calibration, enum event_class class,
+                                    const char *words)
+{
+    for (uint32_t i = 0; i < calibration->kind_count; i++) {
+        if (calibration->kinds[i].class == class &&
+            strcmp(calibration->kinds[i].words, words) == 0) {
+            return &calibration->kinds[i];
+        }
+    }
+    return NULL;
+}
+
 struct event_kind *calibration_kind(struct calibration *calibration, enum event_class class,
                                     const char *words)
 {
-    struct event_kind *kind = calibration->kinds;
+    struct event_kind *kind = find_kind(calibration, class, words);
     uint32_t of_class = 0;
     struct text copy;
 
-    for (; kind < calibration->kinds + calibration->kind_count; kind++) {
-        if (kind->class == class && strcmp(kind->words, words) == 0) {
-            return kind;
-        }
-        of_class += kind->class == class ? 1 : 0;
+    if (kind != NULL) {
+        return kind;
+    }
+    for (uint32_t i = 0; i < calibration->kind_count; i++) {
+        of_class += calibration->kinds[i].class == class ? 1 : 0;
     }
     if (of_class >= (class == EVENT_LINE ? EVENT_KINDS_MAX * 4 / 6 : FILE_KINDS_MAX)) {
         return NULL;
     }
-    calibration->kind_count++;
+    kind = &calibration->kinds[calibration->kind_count++];
     *kind = (struct event_kind){.class = class};
     text_init(&copy, kind->words, sizeof(kind->words));
     text_str(&copy, words);
@@ -119,6 +132,31 @@ static void mask_random_name(struct observer *observer, char name[EVENT_WORDS_BY
     }
 }
 
+/* The lines of a stack trace or a banner mark the same moment, so they add at most one kind. That
+ * need not be the first line, which may be a common one. Returns NULL for the others. */
+static struct event_kind *kind_of_line(struct observer *observer, uint32_t process,
+                                       const char *words)
+{
+    struct passage *passage = &observer->passages[process % OBSERVED_MAX];
+    const uint64_t now_us = sim_now(observer->run->sim);
+    const bool continues =
+        passage->last_us != 0 && now_us <= passage->last_us + 1000 * BURST_GAP_MS;
+    const uint64_t hash = hash_bytes(span_text(words), 0);
+    uint64_t *bits = &observer->accompanying[hash / 64 % LINE_HASH_WORDS];
+    struct event_kind *kind = find_kind(observer->learned, EVENT_LINE, words);
+
+    *passage = (struct passage){now_us, continues && passage->has_new_kind};
+    if (kind != NULL) {
+        return kind;
+    }
+    if (passage->has_new_kind || (continues && (*bits >> hash % 64 & 1) != 0)) {
+        *bits |= 1ull << hash % 64;
+        return NULL;
+    }
+    passage->has_new_kind = true;
+    return calibration_kind(observer->learned, EVENT_LINE, words);
+}
+
 /* NULL if the event has no kind. */
 static struct event_kind *kind_of_event(struct observer *observer, struct sim_event event)
 {
@@ -140,9 +178,14 @@ static struct event_kind *kind_of_event(struct observer *observer, struct sim_ev
     }
     text_init(&words, buffer, sizeof(buffer));
     class = event_words_put(observer->run, &event, &words);
-    if (class != EVENT_CLASSES && !words.cut) {
-        file.kind = calibration_kind(observer->learned, class, buffer);
+    if (class == EVENT_CLASSES || words.cut) {
+        return NULL;
     }
+    if (class == EVENT_LINE) {
+        return kind_of_line(observer, event.process, buffer);
+    }
+    observer->passages[event.process % OBSERVED_MAX].last_us = 0;
+    file.kind = calibration_kind(observer->learned, class, buffer);
     if (class == EVENT_FILE && observer->learned->kind_count > known) {
         observer->files[observer->file_count++] = file;
     }

@@ -7,8 +7,9 @@
 #include "sim/search/random/pairs.h"
 #include "sim/search/random/random.h"
 
-#define OBSERVED_MAX   64u /* servers */
-#define FILE_KINDS_MAX (EVENT_KINDS_MAX / 6)
+#define OBSERVED_MAX    64u /* servers */
+#define FILE_KINDS_MAX  (EVENT_KINDS_MAX / 6)
+#define LINE_HASH_WORDS 1024u
 
 struct search_effort {
     uint64_t outages, long_outages; /* the second have outlasted a failover */
@@ -46,6 +47,11 @@ struct observer {
         char name[EVENT_WORDS_BYTES];
     } files[FILE_KINDS_MAX];
     uint32_t file_count;
+    struct passage { /* the lines that a process has printed together, since its last other event */
+        uint64_t last_us;
+        bool has_new_kind;
+    } passages[OBSERVED_MAX];
+    uint64_t accompanying[LINE_HASH_WORDS]; /* the lines that have got no kind, as bits by hash */
     struct event_sighting seen[EVENT_KINDS_MAX][ACTORS]; /* in this phase */
 };
 

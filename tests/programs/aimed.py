@@ -18,6 +18,17 @@ while True:
     time.sleep(0.1)
     os.remove('table')
 '''
+TRACES = '''import os, sys, time
+log = os.open(sys.argv[2] + '/log', os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+print('failed', 'started again', 'with a banner', sep='\\n', flush=True)
+while True:
+    time.sleep(1)
+    print('failed', *(f'at frame {name}' for name in 'abcdefgh'), sep='\\n', flush=True)
+    os.write(log, b'x')
+    print('after a write', flush=True)
+    time.sleep(0.1)
+    print('after a pause', flush=True)
+'''
 UNDECIDED = 5  # no operation has succeeded
 SERVER = 'cluster programs nodes=1\nwarmup 1s optional\nnever expect printed all "BUG"\n'
 
@@ -62,6 +73,21 @@ def even_coverage():
     aimed = re.findall(r'as Hit (.*) within .*\n +(\w+)', text)
     expect('the different pairs', len(set(aimed[:count])), count)
     check(('opens to clients', 'break') in aimed, f'no world aims at a connection: {aimed}')
+
+
+def stack_traces():
+    """Lines that are printed together add one kind of event, however often they recur."""
+    Path('base.scn').write_text(SERVER)
+    events = search('--program', f'node={script(TRACES)}', '--profile', 'crash', '--seeds', 4)['events']
+    expect('the lines', [event['event'][8:-1] for event in events if event['event'].startswith('prints')],
+           ['failed', 'after a write', 'after a pause', 'started again'])
+
+
+def lines_come_last():
+    Path('base.scn').write_text(SERVER)
+    words = '--program', f'node={script(TRACES)}', '--profile', 'crash', '--print', '--seeds'
+    aimed = re.findall(r'as Hit (\w+) (".*")', ''.join(sim('fuzz', 'base.scn', *words, seed) for seed in (3, 4)))
+    expect('the order', [verb for verb, _ in aimed[:10]], 2 * ['appends'] + 8 * ['prints'])
 
 
 def trickle():
@@ -116,7 +142,7 @@ def cached_calibration():
     os.environ['XDG_CACHE_HOME'] = str(Path('cache').resolve())
     Path('base.scn').write_text(SERVER)
     Path('server').mkdir()
-    Path('server/run').write_text('cat server/words; cat server/more 2>/dev/null; exec sleep 9999')
+    Path('server/run').write_text('cat server/words; sleep 0.1; cat server/more 2>/dev/null; exec sleep 9999')
     for file, text, events in ('words', 'first', ['first']), ('words', 'other', ['other']), \
             ('more', 'further', ['other', 'further']):
         Path('server', file).write_text(f'{text}\n')
@@ -137,4 +163,5 @@ def flood():
                                    '--seeds', 2), 'a calibration run was stopped after 100000 events')
 
 
-main([file_events, pairs, even_coverage, trickle, own_workload, walk, large_values, cached_calibration, flood])
+main([file_events, pairs, even_coverage, stack_traces, lines_come_last, trickle, own_workload, walk, large_values,
+      cached_calibration, flood])

@@ -83,15 +83,27 @@ void pairs_list(const struct world_options *ask, struct calibration *calibration
     }
 }
 
-uint64_t pairs_count(const struct calibration *calibration, kind_set kinds)
+/* The allowed faults of a kind, if it belongs to that part of the list. */
+static uint32_t faults_in(const struct event_kind *kind, uint32_t allowed, bool of_lines)
 {
-    const uint32_t allowed = faults_of(kinds);
+    return (kind->class == EVENT_LINE) == of_lines ? kind->faults & allowed : 0;
+}
+
+static uint64_t count_in(const struct calibration *calibration, uint32_t allowed, bool of_lines)
+{
     uint64_t count = 0;
 
     for (uint32_t i = 0; calibration != NULL && i < calibration->kind_count; i++) {
-        count += bits_count(calibration->kinds[i].faults & allowed);
+        count += bits_count(faults_in(&calibration->kinds[i], allowed, of_lines));
     }
     return count;
+}
+
+uint64_t pairs_count(const struct calibration *calibration, kind_set kinds)
+{
+    const uint32_t allowed = faults_of(kinds);
+
+    return count_in(calibration, allowed, false) + count_in(calibration, allowed, true);
 }
 
 static bool are_coprime(uint64_t one, uint64_t other)
@@ -107,22 +119,33 @@ static bool are_coprime(uint64_t one, uint64_t other)
 
 /* Steps of the golden ratio spread any few successive numbers evenly over the list, so they hit
  * different events before they return to one. */
+static uint64_t spread(uint64_t number, uint64_t count)
+{
+    uint64_t stride = count * 618034 / 1000000;
+
+    ENSURE(number < count);
+    while (!are_coprime(count, stride)) {
+        stride++;
+    }
+    return number * stride % count;
+}
+
 struct pair pairs_at(const struct calibration *calibration, kind_set kinds, uint64_t number)
 {
     const uint32_t allowed = faults_of(kinds);
     const uint64_t count = pairs_count(calibration, kinds);
+    const uint64_t first_line = count_in(calibration, allowed, false);
     const struct event_kind *kind = calibration->kinds;
-    uint64_t stride = count * 618034 / 1000000;
+    bool of_lines;
     uint64_t index;
     uint32_t left;
 
     ENSURE(count > 0);
-    while (!are_coprime(count, stride)) {
-        stride++;
-    }
-    for (index = number % count * stride % count; index >= bits_count(kind->faults & allowed);
-         kind++) {
-        index -= bits_count(kind->faults & allowed);
+    number %= count;
+    of_lines = number >= first_line;
+    index = of_lines ? spread(number - first_line, count - first_line) : spread(number, first_line);
+    for (; index >= bits_count(faults_in(kind, allowed, of_lines)); kind++) {
+        index -= bits_count(faults_in(kind, allowed, of_lines));
     }
     for (left = kind->faults & allowed; index > 0; index--) {
         left &= left - 1;

@@ -37,7 +37,8 @@ enum pair_fault pair_fault_of(const struct scn_action *action);
 void pairs_list(const struct world_options *ask, struct calibration *calibration);
 /* These two consider only the pairs whose fault is of these kinds. */
 uint64_t pairs_count(const struct calibration *calibration, kind_set kinds);
-/* Any pairs_count successive numbers give each pair once. That count must not be 0. */
+/* Any pairs_count successive numbers give each pair once. From 0 on, those of files and messages
+ * precede those of printed lines. That count must not be 0. */
 struct pair pairs_at(const struct calibration *calibration, kind_set kinds, uint64_t number);
 
 #endif
