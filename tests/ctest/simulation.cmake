@@ -132,18 +132,20 @@ endfunction()
 terrarium_test(sanitize.programs.output_options sanitizers 10 ${sanitized}
                tests/programs/output_options.py build-sanitize-quick/terrarium listed together)
 terrarium_test(sanitize.programs.calls sanitizers 8 ${sanitized}
-               tests/programs/kernel.py build-sanitize-quick/terrarium system_calls process_calls packet_calls disk_faults)
+               tests/programs/kernel.py build-sanitize-quick/terrarium system_calls process_calls packet_calls disk_faults
+               special_calls)
 programs_test(output_options programs 25 output_options.py alone)
 programs_test(kernel simulation 10 kernel.py system_calls racy_c racy_java racy_python containment no_survivors errors disk_faults
               clock_faults reboots)
 programs_test(disk simulation 10 disk.py sequences random_losses power_losses order_of_losses failed_fsyncs full_disk status
               bypasses limits mappings links torn_lengths lost_pages writes_without_waiting file_systems chosen_file_system)
+programs_test(disk.calls simulation 6 disk.py unnamed_files exchanges named_pipes)
 programs_test(disk.sequences programs 200 disk.py sequences random_losses LONG)
 programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync LONG)
 programs_test(network simulation 8 network.py calls random_calls faults restarts builtin_peer back_off_is_no_outage
               datagrams)
 programs_test(processes simulation 6 kernel.py time_calls process_calls wall_deadlines clock_reads terminal host_locks
-              memory_calls packet_calls message_calls aio_calls ordinary_user cpu_time)
+              memory_calls packet_calls message_calls aio_calls ordinary_user cpu_time special_calls watched_host)
 programs_test(unsupported simulation 8 unsupported.py fallback probes exits features named_causes ordinary_bugs accepted
               hangs guards burst)
 programs_test(starts simulation 10 starts.py calls wildcard spinning musl dates other_hosts long_environment own_children

@@ -411,6 +411,14 @@ print(attempt(socket.socket(socket.AF_UNIX).bind, 's'), os.stat('c').st_nlink, o
            ['0 2 b x', 'EADDRINUSE 2 b y', 'EADDRINUSE 1 b y', 'EADDRINUSE 1 b y'])
 
 
+def named_pipes():
+    """The name is durable like any other, and the data never is."""
+    code = '''attempt(os.mkfifo, 'p', 0o640) or os.sync()
+end = os.open('p', os.O_RDWR | os.O_NONBLOCK)
+print(oct(os.stat('p').st_mode), attempt(os.read, end, 9), os.write(end, b'x'))'''
+    expect('the starts', results(code, KILL, POWER), ['0o10640 EAGAIN 1'] * 3)
+
+
 def unnamed_files():
     start = 'print("has", tree())'
     for what, calls, crash, left in (
@@ -480,4 +488,4 @@ def rename_without_fsync():
 
 main([sequences, random_losses, power_losses, order_of_losses, failed_fsyncs, full_disk, status, bypasses, limits,
       mappings, links, torn_lengths, lost_pages, writes_without_waiting, retried_fsync, rename_without_fsync,
-      file_systems, chosen_file_system, unnamed_files, exchanges])
+      file_systems, chosen_file_system, unnamed_files, exchanges, named_pipes])

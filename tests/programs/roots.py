@@ -11,7 +11,7 @@ import stat
 import subprocess
 from pathlib import Path
 
-from harness import PROGRAM, execute, main, printed, sim
+from harness import HERE, PROGRAM, execute, main, printed, sim
 from support.checks import check, expect, expect_text, wait_until
 
 TOOLS = 'sh bash cat chown chroot env flock hostname id ln ls mkdir mv rm sleep stat sync touch getent'
@@ -226,6 +226,34 @@ int main(void) {
         expect(f'a silent job with {once}', 'of job never listened' in sim('run', *FILES), is_idle)
 
 
+def special_files():
+    """Each kind of folder has these calls. A watch on a shared volume sees the other hosts."""
+    execute('cc', '-O1', '-static', '-o', 'special_calls', HERE / 'special_calls.c')
+    os.mkdir('real')
+    real = execute('./special_calls', 'real', stdin=subprocess.DEVNULL).splitlines()
+    for folder in '/data', '/var/lib':
+        output = run({'db': f'/calls {folder} </dev/null'}, 'db.disk = /data\ndb.copy = {here}/special_calls /calls')
+        expect(f'in {folder}', printed(output)[:-1], real)
+    Path('main.c').write_text("""#include <fcntl.h>
+#include <stdio.h>
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <unistd.h>
+int main(void) {
+    char event[99];
+    int watcher = inotify_init();
+    inotify_add_watch(watcher, "/share", IN_CLOSE_WRITE);
+    printf("sees %s\\n", read(watcher, event, sizeof(event)) > 0 ? event + sizeof(struct inotify_event) : "");
+    return mkfifo("/share/pipe", 0600) || open("/share/pipe", O_RDWR) < 0;
+}
+""")
+    execute('cc', '-static', '-o', 'watch', 'main.c')
+    output = run({'db': '/watch', 'web': 'sleep 0.5; echo x >/share/new'},
+                 'db.share = v /share\nweb.share = v /share\ndb.copy = {here}/watch /watch')
+    expect_text('the event', output, r'0\.50\d+ +db +prints: sees new')
+    expect_text('a named pipe there', output, 'db uses a named pipe on a shared volume')
+
+
 def shared_sockets():
     """A host reaches its own socket on a shared volume, even a stale one, but not that of another host."""
     Path('main.c').write_text("""#include <sys/socket.h>
@@ -431,5 +459,6 @@ def mistakes():
 
 main([
     settings, users, disks, unsafe_syncs, shares, filled_volumes, temporary_files, policies, jobs, shared_sockets,
-    order, many_hosts, templates, limits_of_commands, isolation, replay, killed, static_program, mistakes
+    order, many_hosts, templates, limits_of_commands, isolation, replay, killed, static_program, mistakes,
+    special_files
 ])

@@ -130,7 +130,7 @@ static bool make_special(const struct tracer_file *file)
     text_init(&text, target, sizeof(target));
     text_span(&text, file->bytes);
     return S_ISLNK(file->mode) ? symlink(target[0] == 0 ? "?" : target, file->path) == 0
-                               : mknod(file->path, S_IFSOCK, 0) == 0;
+                               : mknod(file->path, file->mode & S_IFMT, 0) == 0;
 }
 
 bool mounts_make_file(const struct tracer_file *file)

@@ -22,7 +22,8 @@ struct tracer; /* a program with all its processes */
 struct tracee; /* one thread */
 
 /* A file in the private /tmp. Missing folders are created; a path that ends with / is a folder.
- * With S_IFLNK in its mode, the bytes are the target of a symbolic link. S_IFSOCK is also known. */
+ * With S_IFLNK in its mode, the bytes are the target of a symbolic link. S_IFSOCK and S_IFIFO are
+ * also known. */
 struct tracer_file {
     const char *path;
     struct span bytes;
