@@ -79,7 +79,7 @@ def rewrite_mounts(service: Json, volumes: Json) -> list[str]:
         source = mount.get('source')
         options = (volumes.get(source) or {}).get('driver_opts') or {}
         if {'bind', 'rbind'} & set(options.get('o', '').split(',')) and os.path.isabs(options.get('device', '')):
-            mount.update(type='bind', source=options['device'])
+            mount.update(type='bind', source=options['device'], volume=mount.get('volume') or {})
         elif options:
             simplified.append(f'the volume {source} is an ordinary one, without its driver_opts')
         if source in OWN_FILES and clean(mount['target']) in (*OWN_FILES, '/etc/TZ'):

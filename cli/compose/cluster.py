@@ -33,7 +33,7 @@ class Cluster:
     others: list[str]
     clients: list[str]
     workload: str  # a kind of service, ENTRYPOINTS or HTTP
-    supervised: bool
+    possible_jobs: list[str]  # services
     front: Front | None
 
 
@@ -86,6 +86,18 @@ def choose_workload(hosts: list[Host], wanted: str | None, has_front: bool) -> s
     return HTTP if has_front else 'kv'
 
 
+def find_possible_jobs(hosts: list[Host], nodes: list[str]) -> list[str]:
+    """A world must not lose its workload or a node unnoticed. But a job may have become a node through its image."""
+    programs = [host.command[0] for host in hosts if host.service in nodes]
+    jobs = [host.service for host in hosts
+            if host.may_be_job and not (host.once or host.has_commands or host.excludes_faults)
+            and not host.image.facts['for_antithesis']
+            and (host.service not in nodes or programs.count(host.command[0]) == 1 < len(programs))]
+    if jobs:
+        note(f'these services may be one-time jobs, so an exit with 0 before any fault is accepted: {", ".join(jobs)}')
+    return jobs
+
+
 def arrange(hosts: list[Host], wanted_nodes: list[str], wanted_workload: str | None, front: Front | None) -> Cluster:
     nodes = choose_nodes(hosts, wanted_nodes, front)
     front = front if front and front.services[0] in nodes else None
@@ -102,4 +114,4 @@ def arrange(hosts: list[Host], wanted_nodes: list[str], wanted_workload: str | N
     return Cluster(hosts, names, nodes=[names[name] for name in nodes],
                    others=[names[host.service] for host in rest if host.service not in clients],
                    clients=[names[name] for name in clients], workload=workload,
-                   supervised=any(host.restarts for host in hosts if not host.once), front=front)
+                   possible_jobs=find_possible_jobs(hosts, nodes), front=front)

@@ -5,6 +5,7 @@ import re
 import shlex
 from dataclasses import dataclass
 
+import contents
 import users
 from compose_file import Json
 from images import Image
@@ -32,7 +33,8 @@ class Host:
     form: list[str]
     after: list[str]  # services
     once: bool
-    restarts: bool
+    may_be_job: bool
+    restart: str | None
     has_commands: bool
     excludes_faults: bool
 
@@ -85,6 +87,22 @@ def find_hooks(service: Json, image: Image, user: users.User) -> list[str]:
     return list(hooks[0]['command']) if hooks else []
 
 
+def find_policy(service: Json) -> str | None:
+    policy = service.get('restart') or 'no'
+    policy = {'none': 'no', 'any': 'always'}.get(policy, policy)
+    if not re.fullmatch('no|always|unless-stopped|on-failure(:[0-9]{1,9})?', policy):
+        raise Refusal(f'"{policy}" is no restart policy; use no, always, unless-stopped or on-failure[:COUNT]')
+    return None if policy == 'no' else policy
+
+
+def is_server(service: Json, config: Json) -> bool:
+    """A job often has the image of a server, but another command."""
+    check = service.get('healthcheck') or {}
+    runs_image = not service.get('command') and service.get('entrypoint') is None
+    return bool(service.get('ports') or service.get('expose') or (check.get('test') and not check.get('disable'))
+                or (runs_image and (config.get('ExposedPorts') or config.get('Healthcheck'))))
+
+
 def conditions(services: dict[str, Json], name: str) -> dict[str, str]:
     """An optional dependency may be missing."""
     return {other: it['condition'] for other, it in (services[name].get('depends_on') or {}).items()
@@ -112,7 +130,7 @@ def make_host(services: dict[str, Json], name: str, image: Image, mounts: Mounts
                          [str(group) for group in service.get('group_add') or []])
     expected = {conditions(services, other).get(name) for other in services}
     labels = {**(service.get('labels') or {}), **(service.get('annotations') or {})}
-    mounts.add_image_volumes(list(config.get('Volumes') or {}))
+    restart = find_policy(service)
     return Host(
         service=name, kind=str(service.get('image') or service.get('build')), image=image,
         command=find_command(service, config), environment=find_environment(service, config, names[0], user.home),
@@ -121,13 +139,14 @@ def make_host(services: dict[str, Json], name: str, image: Image, mounts: Mounts
         ready=find_health_check(service, config) if 'service_healthy' in expected else [],
         form=find_hooks(service, image, user), after=find_awaited(services, name),
         once='service_completed_successfully' in expected,
-        restarts=service.get('restart', 'no') != 'no',
+        may_be_job=restart not in ('always', 'unless-stopped') and not is_server(service, config), restart=restart,
         has_commands=image.facts['has_commands'] or mounts.has_commands(),
         excludes_faults=any(labels.get(label) for label in FAULT_LABELS))
 
 
 def make_all(services: dict[str, Json], images: dict[str, Image], mounts: dict[str, Mounts]) -> list[Host]:
     """`images` and `mounts` have an item for each service."""
+    contents.fill(services, images, mounts)
     hosts, problems = [], []
     for name in services:
         try:

@@ -20,7 +20,7 @@ REFUSED = 'refused'  # the services would do something else than under Docker
 TABLE = [
     (CONVERTED, '', '''
         annotations command container_name entrypoint environment extra_hosts group_add hostname image labels links
-        restart scale tmpfs user working_dir
+        restart scale tmpfs user volumes.volume.nocopy working_dir
         configs.source configs.target secrets.source secrets.target depends_on.*.condition
         deploy.replicas deploy.restart_policy.condition deploy.restart_policy.max_attempts
         healthcheck.disable healthcheck.test networks.*.aliases networks.*.ipv4_address ports.protocol ports.target
@@ -58,7 +58,7 @@ TABLE = [
         domainname external_links network_mode networks.*.ipv6_address networks.*.link_local_ips'''),
     (SIMPLIFIED, 'a secret or config has the owner and mode of its file', '''
         configs.gid configs.mode configs.uid secrets.gid secrets.mode secrets.uid'''),
-    (SIMPLIFIED, 'each volume begins with the files of its image', 'volumes.volume.nocopy /volumes.*.external'),
+    (SIMPLIFIED, 'an external volume begins like a new one', '/volumes.*.external'),
     (REFUSED, 'a world has no devices', 'devices'),
     (REFUSED, 'a world cannot reach Docker or its plug-ins', 'models provider use_api_socket'),
     (REFUSED, 'use a service of its own, and wait for service_completed_successfully', 'pre_start'),

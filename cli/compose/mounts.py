@@ -19,6 +19,8 @@ class Mounts:
     shares: dict[str, str] = field(default_factory=dict)  # the volume at each target
     copies: dict[str, Path] = field(default_factory=dict)  # the source of each target
     memory: list[str] = field(default_factory=list)
+    unfilled: set[str] = field(default_factory=set)  # targets that must not get the files of the image
+    fills: list[str] = field(default_factory=list)  # targets that get them: see contents.py
 
     def add_image_volumes(self, volumes: list[str]) -> None:
         taken = {*self.disks, *self.shares, *self.copies, *self.memory}
@@ -80,6 +82,9 @@ def plan(services: dict[str, Json]) -> dict[str, Mounts]:
         mounts = plans[name] = Mounts(memory=[clean(it.partition(':')[0]) for it in service.get('tmpfs') or []])
         for mount in service.get('volumes') or []:
             source, target = mount.get('source'), clean(mount['target'])
+            # A volume whose driver binds a folder keeps its key `volume`, and Docker fills it.
+            if (mount['type'] == 'bind' and 'volume' not in mount) or (mount.get('volume') or {}).get('nocopy'):
+                mounts.unfilled.add(target)
             if mount['type'] == 'tmpfs':
                 mounts.memory.append(target)
             elif is_copy(name, mount):
@@ -92,7 +97,7 @@ def plan(services: dict[str, Json]) -> dict[str, Mounts]:
         for target in filter(is_provided, [*mounts.shares, *mounts.copies]):
             raise Refusal(f'service {name} has a mount at {target}, which the simulator provides; choose another path')
         for target in filter(is_provided, mounts.disks):
-            note(f'service {name}: the volume at {target} is left out, so its files do not survive a restart')
+            note(f'service {name}: the volume at {target} is left out, so it gets no disk faults')
     if volumes:
         note(f'these volumes are shared, so disk faults and power losses spare them: {", ".join(volumes.values())}')
     for source in (source for source, count in writable.items() if count > 0):

@@ -10,6 +10,7 @@ from pathlib import Path
 from cluster import Cluster
 from hosts import Host
 from messages import Refusal
+from mounts import is_provided
 from rootfs import TESTS
 
 BEGIN = '# `make update` rewrites these entries from the Compose file and the images.\n'
@@ -68,11 +69,15 @@ def list_entries(cluster: Cluster, host: Host, project: Path) -> Iterator[tuple[
     yield '.share', [word for target, volume in sorted(mounts.shares.items()) for word in (volume, quote(target))]
     yield '.copy', [word for target, source in sorted(mounts.copies.items())
                     for word in (source_word(source, project), quote(target))]
+    yield '.tmpfs', quote_all(sorted({path for path in mounts.memory if not is_provided(path)}))
+    yield '.fill', quote_all(sorted(mounts.fills))
+    yield '.empty', quote_all([path for path in mounts.disks if path in mounts.unfilled])
     yield '.tests', [TESTS] if host.has_commands and cluster.workload == 'tests' else []
     yield '.ready', quote_all(host.ready)
     yield '.form', quote_all(host.form)
     yield '.after', [cluster.names[other] for other in host.after]
-    yield '.once', ['yes'] if host.once else []
+    yield '.once', ['yes'] if host.once else ['auto'] if host.service in cluster.possible_jobs else []
+    yield '.restart', [host.restart] if host.restart else []
 
 
 def generate(cluster: Cluster, project: Path) -> str:

@@ -32,7 +32,6 @@ def host_lines(cluster: Cluster, rest: str = ' ...') -> str:
 def adapt_scenario(text: str, cluster: Cluster) -> str:
     options, check, _ = variant(cluster)
     rest = {ENTRYPOINTS: '', HTTP: ' service=tests'}.get(cluster.workload, f' service={cluster.workload}{options}')
-    rest += ' supervisor=1s' if cluster.supervised else ''
     # Today's certificates are valid tomorrow.
     rest += f' date={datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(days=1)}'
     text = re.sub(r'\bn1\b', cluster.nodes[0], text).replace('expect linearizable', f'expect {check}')

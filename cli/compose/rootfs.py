@@ -1,6 +1,6 @@
 """The work on an image's files. They belong to many users, so images.py runs this as root of a user namespace.
 
-usage: rootfs.py unpack LAYOUT TARGET [OPTION OF UMOCI] | describe ROOT | remove FOLDER
+usage: rootfs.py unpack LAYOUT TARGET [OPTION OF UMOCI] | describe ROOT | measure ROOT PATH... | remove FOLDER
 """
 from __future__ import annotations
 
@@ -15,6 +15,10 @@ TESTS = '/opt/antithesis/test/v1'
 PREFIXES = ('first_', 'parallel_driver_', 'serial_driver_', 'singleton_driver_', 'anytime_', 'eventually_', 'finally_')
 LINKS_MAX = 40
 TEXT_BYTES_MAX = 1 << 20
+# What the simulator can copy at the start of a host (sim/programs/kernel/root_disk.c).
+COPIED_FILES_MAX = 10_000
+COPIED_BYTES_MAX = 256 << 20
+COPIED_PATH_BYTES_MAX = 255
 
 
 def resolve(root: Path, path: str) -> Path | None:
@@ -63,9 +67,31 @@ def describe(root: Path) -> None:
     json.dump({'passwd': read_text(root, '/etc/passwd'),
                'group': read_text(root, '/etc/group'),
                'has_commands': has_commands(root, TESTS),
+               'temporary': sorted(list_folder(root, '/tmp')),
                'has_shell': all(resolve(root, path) for path in ('/bin/sh', '/bin/sleep')),
                'for_antithesis': any(resolve(root, path) for path in ('/opt/antithesis', '/usr/lib/libvoidstar.so'))},
               sys.stdout)
+
+
+def measure(folder: Path, path: str, others: set[str]) -> tuple[int, int]:
+    """Counts the files and bytes in a folder, without the `others`. It stops once they are too many to be copied."""
+    files = size = 0
+    pending = [(str(folder), path)]
+    while pending and files <= COPIED_FILES_MAX:
+        real, seen = pending.pop()
+        for entry in os.scandir(real):
+            inner = f'{seen}/{entry.name}'
+            files += 1 if len(os.fsencode(inner)) <= COPIED_PATH_BYTES_MAX else COPIED_FILES_MAX + 1
+            size += entry.stat(follow_symlinks=False).st_size
+            if entry.is_dir(follow_symlinks=False) and inner not in others:
+                pending.append((entry.path, inner))
+    return files, size
+
+
+def measure_all(root: Path, paths: tuple[str, ...]) -> None:
+    folders = {path: resolve(root, path) for path in paths}
+    json.dump({path: measure(folder, path, set(paths)) for path, folder in folders.items()
+               if folder is not None and folder.is_dir()}, sys.stdout)
 
 
 def unpack(layout: Path, target: Path, options: list[str]) -> None:
@@ -83,6 +109,8 @@ def main(command: str, path: str, *rest: str) -> None:
             unpack(Path(path), Path(rest[0]), list(rest[1:]))
         elif command == 'describe':
             describe(Path(path))
+        elif command == 'measure':
+            measure_all(Path(path), rest)
         else:
             shutil.rmtree(path)
     except OSError as error:

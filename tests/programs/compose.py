@@ -58,12 +58,13 @@ def conversion():
             'n_1.address': '10.1.0.5', 'n_1.disk': '/data /log /more', 'n_1.share': 'both /both',
             'n_1.copy': '{here}/../conf /conf', 'n_1.ready': "/bin/sh -c 'ask || exit 1'", 'n_1.after': 'init',
             'n2-host': '/other', 'n2-host.user': '5 4', 'n2-host.ready': None, 'init': 'idle', 'init.once': 'yes',
+            'n_1.restart': 'always', 'n2-host.restart': None,
             'client-host.names': 'client', 'client-host.after': 'n_1', 'client-host.form': "greet 'a b'",
             'client': '{python} {here}/client.py'}.items():
         expect(key, found.get(key), value)
     expect('a layer removes a file', Path(found['n_1.root'].replace('{here}', 'db'), 'gone').exists(), False)
     expect_text('the scenario', Path('db/smoke.scn').read_text(),
-                '(?s)names=n_1,n2-host others=client-host,init service=g-set supervisor=1s.*eventual.*crash n_1 ')
+                '(?s)names=n_1,n2-host others=client-host,init service=g-set date=.*eventual.*crash n_1 ')
     expect_text('--nodes', new('other', *sources, '--nodes', 'client'), 'nodes: client-host\n')
     expect_text('--nodes', new('wrong', *sources, '--nodes', 'init', code=2), 'no service that keeps running')
 
