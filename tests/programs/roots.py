@@ -365,7 +365,10 @@ def replay():
     """Neither the real time, nor the place of the image, nor the user changes a run."""
     script = ('touch /new /share/new; mkdir /folder; ls -i /\n'
               'stat -c "%n %d %i %Y %b %h" /new /share/new /folder /bin /bin/sh /data')
-    write({'db': script}, 'db.share = v /share\ndb.disk = /data')
+    add_files('tmp/folder/file', 'filled/folder/file')
+    filled = 'touch /{tmp,filled,memory}/new; stat -c "%n %d %i %Y %b %h" /{tmp,filled,memory} /{tmp,filled,memory}/*'
+    write({'db': script, 'web': filled}, 'db.share = v /share\ndb.disk = /data\n'
+          'web.share = w /filled\nweb.fill = /filled /tmp\nweb.tmpfs = /memory', 'at 500ms restart web\nat 1s')
 
     def fingerprint(program=PROGRAM, **options):
         return re.search(r'fingerprint (\w+)', execute(program, 'sim', 'run', *FILES, **options))[1]
@@ -374,7 +377,7 @@ def replay():
     first = fingerprint()
     Path.cwd().chmod(0o755)
     Path('moved').mkdir()
-    execute('cp', '-a', 'image/', 'db.sh', 'test.scn', 'test.programs', PROGRAM, 'moved')
+    execute('cp', '-a', 'image/', 'db.sh', 'web.sh', 'test.scn', 'test.programs', PROGRAM, 'moved')
     expect('in another folder', fingerprint(cwd='moved'), first)
     if os.geteuid() == 0:
         execute('chown', '-hR', f'{NOBODY}:{NOBODY}', 'moved')
