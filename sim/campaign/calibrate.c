@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "sim/campaign/calibration_cache.h"
 #include "sim/layers/layers.h"
+#include "sim/load/run_cache.h"
 #include "sim/search/workers.h"
 
 #include <unistd.h>
@@ -48,6 +49,7 @@ static bool play(void *context, uint64_t task, void *buffer)
     struct mem_heap heap;
     struct bytes text;
     bool played = true;
+    bool is_valid;
     uint64_t key;
 
     mem_heap_init(&heap, UINT64_MAX);
@@ -56,13 +58,12 @@ static bool play(void *context, uint64_t task, void *buffer)
     ask.seed = job->seeds[task];
     ask.strict = false; /* that option must not change the faults of a seed */
     random_write(&ask, &text);
-    key = calibration_cache_key(bytes_span(&text));
+    key = run_cache_key(bytes_span(&text));
     if (!calibration_cache_load(key, &slot->learned)) {
         played = campaign_learn(&ask, &text, &slot->outcome, &slot->learned);
-        if (played && !slot->outcome.invalid && !run_is_aborted(slot->outcome.result) &&
-            !has_finding(&slot->outcome)) {
-            calibration_cache_store(key, &slot->learned);
-        }
+        is_valid = played && !slot->outcome.invalid && !run_is_aborted(slot->outcome.result) &&
+                   !has_finding(&slot->outcome);
+        calibration_cache_store(key, is_valid ? &slot->learned : NULL);
     }
     bytes_drop(&text);
     return played;

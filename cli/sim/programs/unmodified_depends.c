@@ -62,6 +62,7 @@ static struct paths {
     char **at;
     size_t count, room;
 } opened, examined;
+static uint32_t watchers; /* a first start is watched within the run that needs it */
 
 static bool path_of(const struct scenario *scenario, const char *ending, char path[PATH_MAX])
 {
@@ -311,8 +312,10 @@ static void print_files(FILE *out)
             print_path(out, folder, examined.at[i], false);
         }
     }
-    paths_clear(&opened);
-    paths_clear(&examined);
+    if (watchers == 0) {
+        paths_clear(&opened);
+        paths_clear(&examined);
+    }
 }
 
 #ifdef __x86_64__
@@ -324,6 +327,7 @@ static void note_examined(const char *path)
 
 void unmodified_watch_inputs(void)
 {
+    watchers++;
 #ifdef __x86_64__
     kernel_reads = note_path;
     kernel_examines = note_examined;
@@ -334,9 +338,10 @@ void unmodified_print_inputs(FILE *out)
 {
     char value[FACT_BYTES];
 
+    watchers -= watchers > 0 ? 1 : 0;
 #ifdef __x86_64__
-    kernel_reads = NULL;
-    kernel_examines = NULL;
+    kernel_reads = watchers == 0 ? NULL : kernel_reads;
+    kernel_examines = watchers == 0 ? NULL : kernel_examines;
 #endif
     commands_line(value);
     fprintf(out, "%s\n", value);
@@ -467,6 +472,22 @@ static size_t take_line(struct span lines, size_t at, char line[LINE_BYTES])
     return end + 1;
 }
 
+/* The opposite of print_path. Other lines are ignored. */
+static void note_line(const char *line)
+{
+    const struct span kind = span_make(line, strcspn(line, " "));
+    const bool was_opened = span_is(kind, "file") || span_is(kind, "names");
+    const size_t skipped = kind.len + (span_is(kind, "absent") ? 1 : 18);
+    char folder[PATH_MAX] = "";
+    char path[PATH_MAX + LINE_BYTES];
+
+    if ((was_opened || span_is(kind, "status") || span_is(kind, "absent")) &&
+        strlen(line) > skipped && (line[skipped] == '/' || getcwd(folder, PATH_MAX) != NULL)) {
+        snprintf(path, sizeof(path), "%s%s%s", folder, folder[0] == 0 ? "" : "/", line + skipped);
+        paths_add(was_opened ? &opened : &examined, path);
+    }
+}
+
 bool unmodified_has_inputs(struct span list)
 {
     char line[LINE_BYTES];
@@ -481,6 +502,10 @@ bool unmodified_has_inputs(struct span list)
     for (size_t at = 0; at < list.len && why.len == 0;) {
         at = take_line(list, at, line);
         compare_line(line, &why);
+    }
+    for (size_t at = 0; at < list.len && why.len == 0 && watchers > 0;) {
+        at = take_line(list, at, line);
+        note_line(line);
     }
     return why.len == 0;
 }
