@@ -21,6 +21,9 @@ struct kernel *kernel_find(const struct guest_run *run, uint32_t process);
 const struct tracer *kernel_tracer(const struct kernel *kernel);
 /* Append lines with the stacks of its threads. The program cannot continue afterwards. */
 void kernel_put_stacks(struct kernel *kernel, struct bytes *out);
+/* For struct first_start_keeper. */
+int kernel_save_roots(const struct program_hosts *hosts, struct bytes *out);
+int kernel_load_roots(struct program_hosts *hosts, struct span saved);
 /* If not NULL, this sees the absolute path of each file of the host that a program may read. */
 extern void (*kernel_reads)(const char *path);
 /* The same for a path that it only examines, with stat, access or readlink. */

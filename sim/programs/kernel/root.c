@@ -9,6 +9,7 @@
 #include "base/ensure.h"
 #include "base/hash.h"
 #include "sim/programs/layer/layer.h"
+#include "sim/programs/tracer/saved_store.h"
 
 #include <fcntl.h>
 #include <linux/openat2.h>
@@ -123,17 +124,25 @@ static int64_t real_time_ns(clockid_t clock)
     return now.tv_sec * NS_PER_SECOND + now.tv_nsec;
 }
 
-static bool open_store(struct program_hosts *hosts, struct text *why)
+static bool open_store(struct program_hosts *hosts)
 {
     if (!hosts->has_store) {
         hosts->store_ns = real_time_ns(CLOCK_REALTIME_COARSE); /* the clock of files */
         hosts->store = tracer_make_store();
         hosts->has_store = hosts->store >= 0;
     }
-    if (!hosts->has_store) {
-        text_format(why, "cannot be started: mounting a tmpfs for its root: %s", strerror(errno));
-    }
     return hosts->has_store;
+}
+
+int kernel_save_roots(const struct program_hosts *hosts, struct bytes *out)
+{
+    return !hosts->has_store || tracer_save_store(hosts->store, hosts->store_ns, out) ? 0 : errno;
+}
+
+int kernel_load_roots(struct program_hosts *hosts, struct span saved)
+{
+    return saved.len == 0 || (open_store(hosts) && tracer_load_store(hosts->store, saved)) ? 0
+                                                                                           : errno;
 }
 
 bool root_boot(struct kernel *kernel, struct tracer_launch *launch, struct text *why)
@@ -147,7 +156,11 @@ bool root_boot(struct kernel *kernel, struct tracer_launch *launch, struct text 
     root = kernel->root = kernel_get(kernel, sizeof(*root));
     map_init(&root->numbers, &kernel->heap.mem, 0);
     bump_init(&root->texts);
-    if (!open_store(kernel->hosts, why) || !root_fill_disk(kernel, why)) {
+    if (!open_store(kernel->hosts)) {
+        text_format(why, "cannot be started: mounting a tmpfs for its root: %s", strerror(errno));
+        return false;
+    }
+    if (!root_fill_disk(kernel, why)) {
         return false;
     }
     root->launch = (struct tracer_root){.folder = host_root(host),

@@ -24,8 +24,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#define STORE         "/sys" /* every Linux has this folder, and no image is kept in it */
-#define DETACH        2      /* MNT_DETACH, whose header conflicts with linux/mount.h */
+#define DETACH        2 /* MNT_DETACH, whose header conflicts with linux/mount.h */
 #define STORE_PATH    160u
 #define STORE_LIMITS  "size=4g,mode=755"
 #define TMP_DEPTH_MAX 256u
