@@ -459,6 +459,8 @@ const struct guest programs_guest = {
     GUEST_TABLE(option, programs_options),
     GUEST_TABLE(record, records),
     GUEST_TABLE(condition, conditions),
+    GUEST_TABLE(setup, cluster_setups),
+    .begin = cluster_begin_first_start,
     .server_name = groups_name,
     COMMON_MEMBERS,
     .add_client = add_application,

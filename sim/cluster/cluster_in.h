@@ -146,12 +146,20 @@ enum err cluster_add_client(struct guest_run *run, const char *name, struct text
 uint32_t cluster_add_twin(struct guest_run *run, const char *name, uint32_t original);
 /* Look for the end of a step in a line of output. */
 void cluster_take_step_line(struct guest_run *run, uint32_t process, struct span line);
+/* The steps `prepare` and `form` of these processes count as done. None has started. */
+void cluster_skip_steps(struct guest_run *run, uint32_t from, uint32_t end);
 /* Have all steps succeeded once? `why` may be NULL. */
 bool cluster_has_done_steps(const struct guest_run *run, struct text *why);
 /* The same, and the set-up of a test template is complete too. */
 bool cluster_is_formed(const struct guest_run *run, struct text *why);
 enum guest_truth cluster_ask_formed(struct guest_run *run, const struct guest_value *values,
                                     struct guest_answer *answer);
+
+/* ---- the line `first-start`: cluster_first_start.c ---- */
+
+extern const struct guest_verb cluster_setups[1];
+/* The processes exist, and none has started. */
+void cluster_begin_first_start(struct guest_run *run);
 
 /* ---- cluster_adapter.c ---- */
 

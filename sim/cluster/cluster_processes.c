@@ -184,6 +184,18 @@ static void release_group(struct guest_run *run, uint32_t first)
     }
 }
 
+void cluster_skip_steps(struct guest_run *run, uint32_t from, uint32_t end)
+{
+    struct cluster_run *cluster = cluster_run(run);
+
+    for (uint32_t p = from; p < end; p++) {
+        cluster->forming.bits[p / 64] &= ~(1ull << p % 64);
+        if (guest_set_has(&cluster->preparing, p)) {
+            release_group(run, p);
+        }
+    }
+}
+
 void cluster_take_step_line(struct guest_run *run, uint32_t process, struct span line)
 {
     struct cluster_run *cluster = cluster_run(run);

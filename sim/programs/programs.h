@@ -98,6 +98,7 @@ struct programs {
     struct sim_program *(*make)(struct guest_run *run, uint32_t process,
                                 const struct program_setup *setup);
     struct span (*take_features)(struct guest_run *run); /* the value of {features}, or empty */
+    const struct first_start_keeper *keeper;             /* see first_start.h */
 };
 extern const struct programs programs_none;
 

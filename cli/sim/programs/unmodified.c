@@ -41,6 +41,7 @@ bool unmodified_is_possible(const char *option)
 #ifdef __x86_64__
     programs.make = kernel_make;
     programs.take_features = guest_take_features;
+    programs.keeper = &unmodified_keeper;
 #endif
     if (programs.make == NULL) {
         cli_error(option, "unmodified programs need an x86-64 processor; on this one, use "

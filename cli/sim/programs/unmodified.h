@@ -3,6 +3,7 @@
 #define CLI_SIM_PROGRAMS_UNMODIFIED_H
 
 #include "sim/load/host.h"
+#include "sim/programs/first_start.h"
 #include "sim/programs/hosts.h"
 
 #define UNMODIFIED_MAX       80u /* commands */
@@ -94,6 +95,9 @@ bool unmodified_was_saved_with(const struct scenario *scenario, const char *name
 /* A hash of the executables of the programs, and of the files that their arguments name. */
 uint64_t unmodified_hash(void);
 void unmodified_compare_depends(const struct scenario *scenario);
+
+/* ---- unmodified_first_start.c ---- */
+extern const struct first_start_keeper unmodified_keeper;
 
 /* ---- unmodified_cores.c ---- */
 void unmodified_cores_begin(struct run *run, const char *folder);

@@ -215,6 +215,7 @@ void run_take_assertion(struct run *run, uint32_t process, struct span line)
         } else if (span_is(key, "antithesis_setup") &&
                    span_is(json_member(&value, "status").text, "complete")) {
             output_of(run)->is_set_up = true;
+            guest_set_add(&output_of(run)->set_up_by, process);
         }
     }
     if (in.wrong != NULL) {

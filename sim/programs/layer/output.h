@@ -58,6 +58,7 @@ struct run_output {
     struct guest_set signalled;
     struct assertions *assertions; /* NULL until a program writes one */
     bool is_set_up;                /* a program has reported that the set-up is complete */
+    struct guest_set set_up_by;    /* those that have */
     struct span decision;          /* the pattern of `agree`; empty without one */
     /* Of the `sometimes` assertions that clients have evaluated. */
     bool sometimes_held, sometimes_failed;

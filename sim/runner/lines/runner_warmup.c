@@ -9,10 +9,12 @@
 #include "sim/runner/lines/runner_fuzz.h"
 #include "sim/world/abandon.h"
 #include "sim/world/foresee.h"
+#include "sim/world/program.h"
 
 struct run_warmup {
     bool waiting;   /* the timed lines have not begun */
     bool held;      /* see guest_hold_warmup */
+    bool syncs;     /* see run_warmup_sync_disks */
     uint64_t up_us; /* when the service came up */
 };
 RUN_STRUCT_SIZE(warmup);
@@ -40,6 +42,9 @@ static void end_warmup(struct sim *sim, void *context, uint64_t argument)
     }
     run->warmup->waiting = false;
     run->origin_us = sim_now(sim);
+    for (uint32_t p = 0; run->warmup->syncs && run->is_up && p < run->process_count; p++) {
+        sim_disk_write_back(sim, p);
+    }
     guest_say_line(
         run->guest_run,
         &(struct guest_line){GUEST_SAY_FAULT, SIM_NONE, RUN_CODE_WARMUP, NULL,
@@ -77,6 +82,11 @@ static void come_up(struct run *run)
         run_meet(run, run->scenario->warmup->number, 0);
         sim_schedule(run->sim, sim_now(run->sim), end_warmup, run, 0);
     }
+}
+
+void run_warmup_sync_disks(struct run *run)
+{
+    run->warmup->syncs = true;
 }
 
 static bool is_pending(const struct run *run, bool by_condition)

@@ -7,6 +7,8 @@
 
 /* Begin the timed lines and the random faults, now or after the warm-up. */
 void run_warmup_begin(struct run *run);
+/* Write back the disks of programs if the service comes up during the warm-up. */
+void run_warmup_sync_disks(struct run *run);
 /* An operation was acknowledged, or a program has done its job. */
 void run_warmup_progress(struct run *run);
 /* Evaluate the condition of the `warmup` line, while run_warmup_asks. */

@@ -130,7 +130,7 @@ static void start_one(struct sim *sim, void *context, uint64_t process)
 {
     const struct run *run = context;
 
-    if (!run->processes[process].held) {
+    if (!run->processes[process].held && !run->processes[process].retired) {
         sim_start(sim, (uint32_t)process);
     }
 }

@@ -67,6 +67,7 @@ static const struct kind_row rows[KIND_COUNT] = {
     [KIND_EPISODE] = {.apart = true},
     [KIND_ACTION] = {.apart = true},
     [KIND_UPGRADE] = {.apart = true},
+    [KIND_FIRST_START] = {.apart = true},
 #define X(name, text, ...) [KIND_##name] = {__VA_ARGS__},
     KIND_MAP(X)
 #undef X
