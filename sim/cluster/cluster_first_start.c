@@ -20,19 +20,9 @@
 #define FIRST_START_SEED 1000000000000003ull
 #define FORMED_LIMIT_US  120000000u /* unless the warm-up is longer */
 
-enum {
-    PARAM_MODE,
-    PARAM_WAIT
-};
-enum mode {
-    MODE_UNSYNCED,
-    MODE_SYNCED,
-    MODE_ONCE
-};
-
 static const struct guest_param params[] = {
-    [PARAM_MODE] = {"MODE", GUEST_CHOICE, 0, "unsynced|synced|once", NULL, NULL},
-    [PARAM_WAIT] = {"wait", GUEST_TIME, GUEST_KEYED | PARAM_LIMITED, "0s..1h", "30s", NULL},
+    [FIRST_START_MODE] = {"MODE", GUEST_CHOICE, 0, "unsynced|synced|once", NULL, NULL},
+    [FIRST_START_WAIT] = {"wait", GUEST_TIME, GUEST_KEYED | PARAM_LIMITED, "0s..1h", "30s", NULL},
 };
 
 /* The line has its effect only when all set-up lines have run. */
@@ -238,21 +228,21 @@ void cluster_begin_first_start(struct guest_run *guest_run)
     struct run *run = run_of(guest_run);
     const struct scn_line *line = find_line(run->scenario);
     const struct scn_line *warmup = run->scenario->warmup;
-    const int64_t mode = line == NULL ? MODE_UNSYNCED : line->args[PARAM_MODE].number;
+    const int64_t mode = line == NULL ? FIRST_START_UNSYNCED : line->args[FIRST_START_MODE].number;
 
-    if (mode == MODE_UNSYNCED) {
+    if (mode == FIRST_START_UNSYNCED) {
         return;
     }
     run_warmup_sync_disks(run);
     run->acting = line->number;
-    if (mode == MODE_SYNCED && (warmup == NULL || warmup->time_us == 0)) {
+    if (mode == FIRST_START_SYNCED && (warmup == NULL || warmup->time_us == 0)) {
         guest_no_effect(guest_run, "not-applicable",
                         "the disks are written back at the end of the warm-up; add `warmup 2m`");
-    } else if (mode == MODE_ONCE && layers_have(guest_run->guest, LAYER_ENSEMBLE)) {
+    } else if (mode == FIRST_START_ONCE && layers_have(guest_run->guest, LAYER_ENSEMBLE)) {
         guest_refuse(guest_run, 0, "first-start once",
                      "ZooKeeper's checks must see its whole history; use `first-start synced`");
-    } else if (mode == MODE_ONCE) {
-        begin_after_first_start(run, (uint64_t)line->args[PARAM_WAIT].number);
+    } else if (mode == FIRST_START_ONCE) {
+        begin_after_first_start(run, (uint64_t)line->args[FIRST_START_WAIT].number);
     }
     run->acting = 0;
 }

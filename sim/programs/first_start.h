@@ -7,6 +7,17 @@
 
 #define FIRST_START_WORD "first-start"
 
+/* The arguments of the line, and the values of the first one. */
+enum {
+    FIRST_START_MODE,
+    FIRST_START_WAIT
+};
+enum {
+    FIRST_START_UNSYNCED,
+    FIRST_START_SYNCED,
+    FIRST_START_ONCE
+};
+
 struct program_hosts;
 /* Appends the record of a first start, and returns false if there is none. */
 typedef bool first_start_maker(void *context, struct bytes *record);

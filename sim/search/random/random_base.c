@@ -1,5 +1,6 @@
 /* random_base.c - combines a random world of programs with the lines of the user's file. */
 #include "base/minmax.h"
+#include "sim/programs/first_start.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/verbs.h"
 #include "sim/search/random/random_world.h"
@@ -89,6 +90,19 @@ bool random_base_has(const struct scenario *base, const char *head, const char *
         const struct scn_line *line = &base->lines[i];
 
         if (has_key(line, span_text(key)) && span_is(line->tokens[0].text, head)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool random_base_skips_first_start(const struct scenario *base)
+{
+    for (uint32_t i = 0; base != NULL && i < base->line_count; i++) {
+        const struct scn_line *line = &base->lines[i];
+
+        if (line->kind == SCN_SETUP && strcmp(line->setup->name, FIRST_START_WORD) == 0 &&
+            line->args[FIRST_START_MODE].number == FIRST_START_ONCE) {
             return true;
         }
     }

@@ -21,6 +21,7 @@
 #define OWN_WRITE_MS       250u    /* assumed for the workload of the user's file */
 #define WALK_EPISODES      14u
 #define OPERATOR_EPISODES  12u
+#define PAIRS_SHORT        7u /* they take about LENGTH_TESTS_MS */
 #define UNUSUAL_PAIRS      4u
 #define PACE_OPERATOR      6u
 #define CALM_RATE          12u /* operations per second, as in the calibration */
@@ -342,13 +343,19 @@ static void put_walk(struct dense *dense, const struct plan *plan)
     dense_end_walk(dense);
 }
 
+/* A long world spreads the cost of the first start over many faults. Without that cost, a world of
+ * test templates may as well be short, which makes its finding cheaper to shrink and to replay. */
 static uint64_t pairs_of_seed(const struct dense *dense, uint64_t seed)
 {
     static const uint8_t counts[] = {
         [STYLE_FEW_PAIRS] = 4, [STYLE_MANY_PAIRS] = 24, [STYLE_WALK] = 10};
-    const enum dense_style style = random_style_of_seed(dense->world->ask, seed);
+    const struct world_options *ask = dense->world->ask;
+    const enum dense_style style = random_style_of_seed(ask, seed);
+    const uint64_t count = style == STYLE_WALK && dense_can_walk(dense) ? 0 : counts[style];
 
-    return style == STYLE_WALK && dense_can_walk(dense) ? 0 : counts[style];
+    return random_has_tests(ask) && random_base_skips_first_start(ask->base)
+               ? MIN(count, PAIRS_SHORT)
+               : count;
 }
 
 /* Each seed continues in the list of pairs where the previous one has stopped. */

@@ -149,6 +149,8 @@ static inline void random_await(struct world *world, uint64_t arrival_ms)
 /* ---- random_base.c: the user's file ---- */
 /* Has it a line that begins with `head` and has this option? `base` may be NULL. */
 bool random_base_has(const struct scenario *base, const char *head, const char *key);
+/* Does it have `first-start once`? */
+bool random_base_skips_first_start(const struct scenario *base);
 bool random_base_has_clients(const struct scenario *base);
 bool random_base_has_condition(const struct scenario *base, const char *name);
 /* Does it have a line of its own in place of this line of the template? */
