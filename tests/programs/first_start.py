@@ -32,6 +32,12 @@ def make_root():
         Path('image', name).write_text('one\n')
 
 
+def make_template():
+    Path('tests').mkdir(exist_ok=True)
+    Path('tests/parallel_driver_count').write_text('#!/bin/sh\nexit 0\n')
+    Path('tests/parallel_driver_count').chmod(0o755)
+
+
 def write(scripts, entries='', lines='run 1s', cluster='', mode='once wait=2s', root=True):
     """Each host runs its script, and sleeps. The cache is empty."""
     if not Path('image').exists():
@@ -60,6 +66,15 @@ def fingerprint(output):
 
 def entries():
     return {path: path.stat().st_ino for path in Path('cache/terrarium/first-start').glob('*')}
+
+
+def runs_sleep(pid):
+    """Is the process, or one of its descendants, the program `sleep`?"""
+    try:
+        return (Path(f'/proc/{pid}/comm').read_text() == 'sleep\n'
+                or any(map(runs_sleep, Path(f'/proc/{pid}/task/{pid}/children').read_text().split())))
+    except OSError:
+        return False
 
 
 def files():
@@ -113,9 +128,7 @@ def stop():
 
 def jobs():
     """Jobs and steps do not run again, but health checks and the job that reports the set-up do."""
-    Path('tests').mkdir()
-    Path('tests/parallel_driver_count').write_text('#!/bin/sh\nexit 0\n')
-    Path('tests/parallel_driver_count').chmod(0o755)
+    make_template()
     scripts = {'db': 'sleep 1; touch /dev/shm/up', 'job': 'echo job >>/log/lines; exit 0',
                'reporter': f'echo reporter >>/log/lines; {READY}; exit 0', 'web': 'echo $(cat /log/lines)'}
     write(scripts,
@@ -177,6 +190,24 @@ def machine_inputs():
     sim('fuzz', *FILES, '--seeds', '1..1', '--jobs', '1', '--plain', '--save', 'found', code=1)
     expect('the entries after a search', entries(), before)
     expect_text('what the finding depends on', next(Path('found').glob('*.depends')).read_text(), r'file \w+ schema\n')
+    replay = ('run', next(Path('found').glob('*.scn')), '--programs', 'test.programs')
+    first = fingerprint(sim(*replay, code=1))
+    shutil.rmtree('cache')
+    expect('its replay with an empty cache', fingerprint(sim(*replay, code=1)), first)
+
+
+def edit_during_start():
+    Path('schema').write_text('one\n')
+    write({'db': '[ -e $1/file ] && cat $1/file || { cat schema >$1/file; sleep 9999 &\n'
+                 'until [ "$(<schema)" = two ]; do sleep 0.01; done; }'}, mode='once wait=1h', root=False)
+    with subprocess.Popen([PROGRAM, 'sim', 'run', *FILES], stdout=subprocess.DEVNULL) as process:
+        try:
+            wait_until('the first start has read the file', lambda: runs_sleep(process.pid), 20)
+            Path('schema').write_text('two\n')
+            process.wait(60)
+        finally:
+            process.kill()
+    expect('the next run', printed(run()), ['two'])
 
 
 def cache():
@@ -204,16 +235,10 @@ def cache():
 
 
 def interrupted():
-    def children(pid):
-        try:
-            return Path(f'/proc/{pid}/task/{pid}/children').read_text().split()
-        except OSError:
-            return []
-
-    write({'db': 'while :; do touch /file; sleep 0.01; done'}, mode='once wait=1h')
+    write({'db': 'sleep 9999 & while :; do touch /file; sleep 0.01; done'}, mode='once wait=1h')
     with subprocess.Popen([PROGRAM, 'sim', 'run', *FILES], stdout=subprocess.DEVNULL) as process:
         try:
-            wait_until('the first start runs', lambda: any(map(children, children(process.pid))), 20)
+            wait_until('the first start runs', lambda: runs_sleep(process.pid), 20)
             process.send_signal(signal.SIGINT)
             check(process.wait(20) != 0, 'the interrupted run has passed')
         finally:
@@ -261,4 +286,18 @@ def worlds():
     expect('with a line of the user', exposed(), [])
 
 
-main([files, durable, stop, jobs, clocks, inputs, machine_inputs, cache, interrupted, failures, writeback, worlds])
+def short_worlds():
+    """The seed 5 has the most pairs of an event and a fault."""
+    def count_lines(mode):
+        write({'db': 'while sleep 1; do echo x >>$1/log; sync $1/log; done'},
+              'c1 = bash {here}/c1.sh\nc1.tests = {here}/tests', 'client c1', 'names=db service=tests', mode, False)
+        return len(re.findall('(?m)^(on|before) ', sim('fuzz', *FILES, '--seeds', '5..5', '--print')))
+
+    make_template()
+    Path('c1.sh').write_text(f'{READY}; sleep 9999')
+    short, long = count_lines('once wait=1s'), count_lines('synced')
+    check(0 < 2 * short < long, f'the worlds have {short} and {long} triggers')
+
+
+main([files, durable, stop, jobs, clocks, inputs, machine_inputs, edit_during_start, cache, interrupted, failures,
+      writeback, worlds, short_worlds])

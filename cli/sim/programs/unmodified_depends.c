@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
+#include <time.h>
 #include <unistd.h>
 
 #ifdef __x86_64__
@@ -63,6 +64,7 @@ static struct paths {
     size_t count, room;
 } opened, examined;
 static uint32_t watchers; /* a first start is watched within the run that needs it */
+static struct timespec watched_since;
 
 static bool path_of(const struct scenario *scenario, const char *ending, char path[PATH_MAX])
 {
@@ -262,6 +264,16 @@ static bool is_below(const char *path, const char *folder)
     return strncmp(path, folder, strlen(folder)) == 0 && path[strlen(folder)] == '/';
 }
 
+/* The programs may have read its earlier content, whose hash is unknown. */
+static bool has_changed_meanwhile(const struct stat *status)
+{
+    const struct timespec *changed = &status->st_ctim;
+
+    return watched_since.tv_sec != 0 && changed->tv_sec <= time(NULL) + 1 &&
+           (changed->tv_sec != watched_since.tv_sec ? changed->tv_sec > watched_since.tv_sec
+                                                    : changed->tv_nsec > watched_since.tv_nsec);
+}
+
 /* Paths below the working directory are relative, so that a project can be moved. Its own listing
  * is left out, because saving a finding changes it. */
 static void print_path(FILE *out, const char *folder, const char *path, bool was_opened)
@@ -275,6 +287,7 @@ static void print_path(FILE *out, const char *folder, const char *path, bool was
     uint64_t hash;
 
     if (was_opened && file_hash(path, &hash)) {
+        hash = is_file && has_changed_meanwhile(&status) ? ~hash : hash;
         fprintf(out, "file %016llx %s\n", (unsigned long long)hash, shown);
     } else if (strcmp(path, folder) == 0 || (!was_opened && is_below(folder, path)) ||
                (!below && is_private(path) && !is_file)) {
@@ -315,6 +328,7 @@ static void print_files(FILE *out)
     if (watchers == 0) {
         paths_clear(&opened);
         paths_clear(&examined);
+        watched_since = (struct timespec){0};
     }
 }
 
@@ -327,7 +341,9 @@ static void note_examined(const char *path)
 
 void unmodified_watch_inputs(void)
 {
-    watchers++;
+    if (watchers++ == 0) {
+        (void)clock_gettime(CLOCK_REALTIME, &watched_since);
+    }
 #ifdef __x86_64__
     kernel_reads = note_path;
     kernel_examines = note_examined;

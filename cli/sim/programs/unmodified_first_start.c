@@ -91,11 +91,22 @@ static uint64_t hash_id_maps(uint64_t sum)
     return sum;
 }
 
+/* A long search keeps the entries that it has read, even if their file is edited. */
+static uint64_t hash_entries(uint64_t sum)
+{
+    const struct unmodified_binding *binding;
+
+    for (uint32_t i = 0; (binding = unmodified_binding(i)) != NULL; i++) {
+        sum = hash_bytes(span_text(binding->text == NULL ? "" : binding->text), sum);
+    }
+    return sum;
+}
+
 /* The slot does not depend on the mounts, so that an edit of one replaces the outdated entry. */
 static struct run_cache_entry entry_of(const struct first_start_request *request)
 {
     const uint64_t key = run_cache_key(request->scenario);
-    uint64_t sum = hash_id_maps(key);
+    uint64_t sum = hash_id_maps(hash_entries(key));
     bool good = key != 0;
 
     for (uint32_t p = 0; good && p < GUEST_PROCESS_MAX; p++) {
