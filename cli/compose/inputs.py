@@ -19,6 +19,7 @@ import keys
 from application import Application
 from compose_file import Reader
 from messages import Refusal, note
+from mounts import has_files
 from programs_file import source_word
 from recipe import FILE, Inputs, Recipe
 
@@ -54,18 +55,11 @@ def digest(data: bytes) -> str:
     return hashlib.sha256(data).hexdigest()[:16]
 
 
-def has_content(source: str) -> bool:
-    try:
-        return bool(os.listdir(source))
-    except OSError:
-        return os.path.exists(source)
-
-
 def digest_services(app: Application, project: Path) -> dict[str, str]:
     """The content of a mounted file is left out, because each run reads it again."""
     digests = {}
     for name, service in app.services.items():
-        mounts = [{**mount, 'source': [source_word(Path(mount['source']), project), has_content(mount['source'])]}
+        mounts = [{**mount, 'source': [source_word(Path(mount['source']), project), has_files(mount['source'])]}
                   if mount['type'] == 'bind' else mount for mount in service['volumes']]
         secrets = {target: app.texts.get(source, source_word(source, project))
                    for target, source in app.secrets[name].items()}

@@ -110,8 +110,8 @@ def create(options: argparse.Namespace) -> None:
         print('The test templates of the images are the workload.')
     elif result.workload == cluster.HTTP and result.front:
         print(f'The workload sends HTTP requests for {result.front.path} to port {result.front.port}. It checks only '
-              f'that answers come again after\nthe faults, so add your own requests and checks in {name}/tests/web/, '
-              'as README.md describes.')
+              f'that answers come again after\nthe faults, so put your own requests and checks into '
+              f'{name}/tests/web/helper_app.sh.')
     elif result.workload == cluster.ENTRYPOINTS:
         print('The images have no test commands, so their entrypoints are the workload. For a client, use --service.')
     else:

@@ -12,6 +12,8 @@ from compose_file import Json
 from messages import Refusal, note
 from rootfs import PREFIXES, TESTS, has_commands
 
+PLACEHOLDERS = {'.gitkeep', '.keep', '.gitignore'}  # which keep an empty folder in Git
+
 
 @dataclass
 class Mounts:
@@ -48,6 +50,14 @@ def is_provided(path: str) -> bool:
     return path in ('/', '/tmp') or path.split('/')[1] in ('dev', 'proc', 'sys')
 
 
+def has_files(source: str) -> bool:
+    """A folder that the user may not read has the data of a container."""
+    try:
+        return bool(set(os.listdir(source)) - PLACEHOLDERS)
+    except OSError:
+        return os.path.isfile(source)
+
+
 def is_copy(service: str, mount: Json) -> bool:
     """Docker creates a missing source as an empty folder, which serves as a volume."""
     if mount['type'] != 'bind':
@@ -55,14 +65,17 @@ def is_copy(service: str, mount: Json) -> bool:
     source = Path(mount['source'])
     real = Path(os.path.realpath(source))
     if source.suffix == '.sock' or source.is_socket():
-        raise Refusal(f'service {service} mounts the socket {source}, but a world cannot reach your machine; remove '
-                      'that mount, and set what the service reads from the socket in its environment')
+        raise Refusal(f'service {service} mounts the socket {source}, but a world cannot reach your machine; leave '
+                      f'the service out with --without {service}, or remove that mount')
     if real.parts[1:2] in ((), ('dev',), ('proc',), ('sys',)) or (
             source.exists() and not source.is_dir() and not source.is_file()):
-        raise Refusal(f'service {service} mounts {source}, which cannot be copied into a world; remove that mount')
+        raise Refusal(f'service {service} mounts {source}, which cannot be copied into a world; leave the service '
+                      f'out with --without {service}, or remove that mount')
     if not source.exists() and mount.get('read_only'):
         note(f'service {service} mounts {source}, which does not exist, so it gets an empty folder')
-    return source.is_file() or (source.is_dir() and any(source.iterdir()))
+    if source.is_dir() and not os.access(source, os.R_OK):
+        note(f'service {service} mounts {source}, which you may not read, so it gets an empty folder')
+    return has_files(str(source))
 
 
 def name_volume(source: str, names: dict[str, str]) -> str:

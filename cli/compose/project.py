@@ -45,7 +45,7 @@ def list_web_files(cluster: Cluster, front: Front) -> dict[str, str]:
               '@SCHEME@': 'https' if front.port in TLS_PORTS else 'http', '@PAGE@': front.path}
     files = {f'tests/web/{file.name}': file.read_text(encoding='utf-8') for file in sorted(OWN.glob('web/*.sh'))}
     for mark, value in values.items():
-        files['tests/web/helper_http.sh'] = files['tests/web/helper_http.sh'].replace(mark, value)
+        files = {name: text.replace(mark, value) for name, text in files.items()}
     return files
 
 

@@ -8,7 +8,7 @@ import os
 import shutil
 from pathlib import Path
 
-from compose_projects import (SKOPEO, entries, in_folder, make, mock, mount, new, tiny, use_real_compose,
+from compose_projects import (SKOPEO, entries, in_folder, install, make, mock, mount, new, tiny, use_real_compose,
                               write_compose)
 from harness import main
 from support.checks import expect, expect_text
@@ -73,6 +73,22 @@ def changed_services():
 
 
 @in_folder
+def data_of_docker():
+    """After `docker compose up`, an ordinary user cannot read the folder of a database."""
+    Path('home').mkdir()
+    os.chdir('home')
+    write_compose({'db': {'image': 'db', 'volumes': [mount(Path.cwd() / 'data', '/data', 'bind')]}})
+    new('db', f'--image=db={tiny()}')
+    Path('data/base').mkdir(parents=True)
+    os.chdir('..')
+    user = install('home')
+    Path('home/data').chmod(0)
+
+    expect_text('an update', make('home/db', 'images', 'update', **user), '(?s)you may not read.*is unchanged')
+    Path('home/data').chmod(0o700)
+
+
+@in_folder
 def earlier_release():
     """The images.json of release 0.8, which took the two services with the same image as nodes."""
     write_compose({'web': {'image': 'db', 'ports': [{'target': 80}]}, 'db': {'image': 'db'}})
@@ -127,4 +143,4 @@ services:
     expect('no override', entries('db')['db'], 'new')
 
 
-main([changed_images, changed_daemon, changed_services, earlier_release, real_inputs])
+main([changed_images, changed_daemon, changed_services, data_of_docker, earlier_release, real_inputs])

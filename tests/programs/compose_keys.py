@@ -24,12 +24,14 @@ def shell_image():
 
 @in_folder
 def rewritten():
-    Path('kept').mkdir()
-    Path('kept/file').touch()
+    for file in map(Path, ('kept/file', 'data/.gitkeep')):
+        file.parent.mkdir()
+        file.touch()
     write_compose({
         'db': {'image': 'db', 'tty': True, 'ulimits': {'nofile': 9}, 'secrets': [{'source': 'password'}],
                'networks': {'back': {'aliases': ['store'], 'ipv4_address': '10.1.0.5'}, 'front': {'aliases': ['sql']}},
-               'volumes': [mount('/etc/localtime', '/etc/localtime', 'bind'), mount('kept', '/kept')]},
+               'volumes': [mount('/etc/localtime', '/etc/localtime', 'bind'), mount('kept', '/kept'),
+                           mount(Path.cwd() / 'data', '/data', 'bind')]},
         'web': {'image': 'db', 'deploy': {'replicas': 2}, 'links': ['db:linked'], 'tty': True, 'networks': {'back': {}},
                 'extra_hosts': ['fixed=10.1.0.5', 'outside=host-gateway'], 'configs': [{'source': 'motd'}],
                 'healthcheck': {'test': ['CMD', 'true']}},
@@ -46,7 +48,7 @@ def rewritten():
             'db.names': 'db store sql linked fixed', 'db.address': '10.1.0.5', 'web-1.names': 'web-1 web',
             'db.copy': '{here}/../kept /kept {here}/../password /run/secrets/password', 'web-2.ready': 'true',
             'web-2.copy': '{here}/mounted/configs-motd /motd', 'job.after': 'web-1 web-2', 'idle': None,
-            'tool': None}.items():
+            'tool': None, 'db.disk': '/data'}.items():
         expect(key, found.get(key), value)
     expect_text('the hook', found['job.form'], r'cd .*/a b.* && export .*A=\$x.* && greet')
     expect('the config', Path('db/mounted/configs-motd').read_text(), 'a $b\n')
@@ -102,7 +104,7 @@ def aimed():
 
 @in_folder
 def http_template():
-    """The image has neither bash nor curl. Its server loses its page at a restart, if it is told so."""
+    """The image has neither bash nor curl. With FORGET, its server does not come back after a restart."""
     serve = 'test -e /started && $FORGET; touch /started; exec httpd -f -p 8000 -h /www'
     write_compose({'web': {'image': 'db', 'command': ['sh', '-c', serve], 'ports': [{'target': 8000}], 'scale': 2,
                            'healthcheck': {'test': ['CMD', 'wget', 'http://localhost:8000/up']}}})
@@ -114,7 +116,7 @@ def http_template():
     expect_text('a request', Path('web/smoke-run/output/c1.log').read_text(), 'GET /up: 200')
     with open('web/web.programs', 'a') as file:
         file.writelines(f'web-{number}.environment = PATH=/bin "FORGET=sleep 9999"\n' for number in (1, 2))
-    expect_text('an outage', make('web', 'smoke', code=2), 'GET /up still has the status 000')
+    expect_text('an outage', make('web', 'smoke', code=2), '(?s)GET /up: 000.*send has failed')
 
 
 @in_folder

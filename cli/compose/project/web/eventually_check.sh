@@ -1,6 +1,7 @@
 #!/bin/bash
-# Runs last, after all faults have ended. Check here that the application has kept and finished all that it accepted.
+# Runs last, after all faults have ended. It sends once more, so the check never passes because all requests have failed.
 # shellcheck source-path=SCRIPTDIR
 . "${0%/*}/helper_http.sh"
 
-retry answers || fail "GET $PAGE still has the status $STATUS a minute after the faults"
+retry send || fail "send has failed for a minute without faults"
+retry check || fail "check has failed for a minute without faults"

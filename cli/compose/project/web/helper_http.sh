@@ -1,18 +1,19 @@
 # The other scripts include this file. They run on the client c1, with the bash and the curl of your machine.
-# shellcheck shell=bash disable=SC2034
+# shellcheck shell=bash source-path=SCRIPTDIR
+. "${0%/*}/helper_app.sh"
+
 HOSTS=(@HOSTS@)
 PORT=@PORT@
-# A page that works only if the application does. Choose one that uses the database.
-PAGE=@PAGE@
 
 # request METHOD PATH [OPTION OF CURL...] prints the body of the response, and succeeds if its status is 2xx.
 # It also sets STATUS, which is 000 without a complete response. A request that has failed may still have taken effect.
 request() {
     local response
-    response=$(curl --disable --silent --show-error --insecure --max-time 5 --write-out '%{http_code}' \
+    response=$(curl --disable --silent --insecure --max-time 5 --write-out '%{http_code}' \
         --header 'Host: localhost' --request "$1" "@SCHEME@://${HOSTS[RANDOM % ${#HOSTS[@]}]}:$PORT$2" "${@:3}") ||
         response=000
     STATUS=${response: -3}
+    echo "$1 $2: $STATUS" >&2
     printf '%s' "${response%???}"
     [[ $STATUS == 2* ]]
 }
@@ -23,13 +24,14 @@ answers() {
     [[ $STATUS == [234]* ]]
 }
 
-# retry COMMAND... runs the command until it succeeds, for up to a minute.
+# retry COMMAND... runs the command until it succeeds, for at least a minute. Waiting costs no CPU time, but attempts do.
 retry() {
-    local deadline=$((SECONDS + 60))
-    until "$@"; do
-        ((SECONDS < deadline)) || return 1
-        sleep 2
+    local seconds
+    for seconds in 1 3 8 18 30; do
+        "$@" && return
+        sleep "$seconds"
     done
+    "$@"
 }
 
 fail() {

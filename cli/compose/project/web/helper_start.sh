@@ -4,9 +4,7 @@
 . "${0%/*}/helper_http.sh"
 
 command -v curl >/dev/null || fail "the test commands need curl; install it on this machine"
-until answers; do
-    echo "waiting for ${HOSTS[*]}: GET $PAGE at port $PORT has the status $STATUS"
-    sleep 2
-done
+echo "waiting for an HTTP response from ${HOSTS[*]} at port $PORT"
+until answers; do sleep 2; done
 echo '{"antithesis_setup":{"status":"complete"}}' >>"$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"
 exec sleep infinity
