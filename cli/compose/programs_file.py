@@ -78,6 +78,8 @@ def list_entries(cluster: Cluster, host: Host, project: Path) -> Iterator[tuple[
     yield '.after', [cluster.names[other] for other in host.after]
     yield '.once', ['yes'] if host.once else ['auto'] if host.service in cluster.possible_jobs else []
     yield '.restart', [host.restart] if host.restart else []
+    # .NET measures the processor at its start. Microsoft's images for it set this variable.
+    yield '.clock-reads', ['slow'] if 'DOTNET_RUNNING_IN_CONTAINER' in host.environment else []
 
 
 def generate(cluster: Cluster, project: Path) -> str:

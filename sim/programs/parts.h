@@ -41,6 +41,7 @@ enum part_kind {
     PART_AFTER,
     PART_ONCE,
     PART_POLICY, /* the entry `restart` */
+    PART_CLOCK_READS,
     PART_READY,
     PART_LEAVE, /* from here on, they are for an operator: see actions.h */
     PART_JOIN,

@@ -95,4 +95,10 @@ def jobs():
     expect_text('a mistake', new('wrong', '--image=app=oci-archive:app.tar', code=2), 'no restart policy')
 
 
-main([volumes, large_folders, jobs])
+@in_folder
+def dotnet():
+    convert({'web': shell(':', environment={'DOTNET_RUNNING_IN_CONTAINER': 'true'}), 'db': shell(':')}, app=Layer())
+    expect('the entries', [entries('p').get(f'{host}.clock-reads') for host in ('web', 'db')], ['slow', None])
+
+
+main([volumes, large_folders, jobs, dotnet])

@@ -152,6 +152,25 @@ time.sleep(9)
 '''), '--seeds', '1..2')
 
 
+def slow_clock_reads():
+    """Like .NET at its start, this doubles its work until that has taken more than a microsecond."""
+    command = script('''import time
+for _ in range(100):
+    for doublings in range(20):
+        start = time.monotonic_ns()
+        if time.monotonic_ns() - start > 1000:
+            break
+    else:
+        print('too much work')
+        time.sleep(9)
+print('done')
+time.sleep(9)
+''')
+    expect_text('the default', run(DONE, command, code=1), 'too much work')
+    run(DONE, command, '--program', 'node.clock-reads=Slow', '--seeds', '1..2')
+    expect_text('another word', run(DONE, command, '--program', 'node.clock-reads=2us', code=2), 'slow or fast')
+
+
 def print_triggers():
     command = script('''import os, sys, time
 file = os.open(sys.argv[2] + '/a', os.O_RDWR | os.O_CREAT)
@@ -167,4 +186,4 @@ time.sleep(9)
 
 
 main([in_c, in_go, in_python, in_java, stall_line, shrinking, loops, own_preload, resumed, incidental_calls, clock,
-      print_triggers, random_device])
+      slow_clock_reads, print_triggers, random_device])

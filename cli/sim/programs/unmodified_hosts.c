@@ -163,6 +163,9 @@ static bool take_word(const char *place, enum part_kind kind, char **words, uint
         return host_parse_policy(lower(word), &(struct host_policy){0}) ||
                refuse(place, word,
                       "expected no, always, unless-stopped, on-failure or on-failure:COUNT");
+    case PART_CLOCK_READS:
+        return strcmp(lower(word), "slow") == 0 || strcmp(word, "fast") == 0 ||
+               refuse(place, word, "expected slow or fast");
     default:
         return true;
     }
@@ -184,7 +187,7 @@ static const char *check_count(enum part_kind kind, uint32_t count)
                    : "expected the numbers of a user, of its group, and of up to 32 further groups";
     }
     return count > 1 && (kind == PART_ROOT || kind == PART_DIRECTORY || kind == PART_ADDRESS ||
-                         kind == PART_ONCE || kind == PART_POLICY)
+                         kind == PART_ONCE || kind == PART_POLICY || kind == PART_CLOCK_READS)
                ? "expected one word; put quotes around a path with blanks"
                : NULL;
 }

@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/minmax.h"
+#include "sim/programs/hosts.h"
 #include "sim/world/cached.h"
 
 #include <sys/time.h>
@@ -16,6 +17,7 @@
 #define NAP_NS       1000000u /* a shorter sleep is a way to poll */
 #define NAP_STEP_NS  250000u
 #define FREE_READS   1000u /* in one turn; a thread that needs more is waiting for the clock */
+#define SLOW_READ_NS 2000u
 #define SECONDS_MAX  4000000000u
 #define BOOT_US      10000000u /* from a reboot until the program starts, and up to twice as long */
 
@@ -92,10 +94,24 @@ void clocks_set(struct kernel *kernel, const struct input *in)
  * A read of the clock shows one nanosecond more than the one before, so that no duration is zero.
  * The next call absorbs that lead, and so a timestamp in a log line does not move the schedule. */
 
+/* Some programs measure the processor: they double a computation until it takes a microsecond.
+ * Computation takes no time here, so only the read that follows it can end such a loop. */
+static bool has_slow_reads(const struct kernel *kernel)
+{
+    return kernel->setup->host != NULL &&
+           host_has_word(kernel->setup->host, PART_CLOCK_READS, "slow");
+}
+
+static uint64_t paid_read_ns(const struct kernel *kernel)
+{
+    return has_slow_reads(kernel) ? SLOW_READ_NS : CALL_NS;
+}
+
 static bool pays_for_reads(const struct thread *thread)
 {
     return kernel_has_quirk(thread->kernel, QUIRK_CLOCK_READS_TAKE_TIME) ||
-           thread->kernel->frozen || thread->clock_stops > 0 || thread->spins;
+           has_slow_reads(thread->kernel) || thread->kernel->frozen || thread->clock_stops > 0 ||
+           thread->spins;
 }
 
 void clocks_lend(const struct thread *thread, struct tracer_shared *shared)
@@ -106,7 +122,7 @@ void clocks_lend(const struct thread *thread, struct tracer_shared *shared)
     shared->now_ns = kernel->now_ns + kernel->lead_ns;
     shared->limit_ns = pays ? kernel->limit_ns : kernel->now_ns + FREE_READS;
     shared->wall_ns = kernel->wall_ns;
-    shared->read_ns = pays ? CALL_NS : 1;
+    shared->read_ns = pays ? paid_read_ns(kernel) : 1;
 }
 
 /* The program can write anything to the page. */
@@ -120,7 +136,7 @@ void clocks_take_back(const struct thread *thread, const struct tracer_shared *s
     }
     if (!pays_for_reads(thread) && seen_ns <= kernel->now_ns + FREE_READS) {
         kernel->lead_ns = seen_ns - kernel->now_ns;
-    } else if (seen_ns <= kernel->limit_ns + CALL_NS) {
+    } else if (seen_ns <= kernel->limit_ns + paid_read_ns(kernel)) {
         kernel->now_ns = seen_ns;
         kernel->lead_ns = 0;
     }
