@@ -118,6 +118,11 @@ def unsafe_syncs():
     expect_text('the advice', output,
                 'db syncs files outside its simulated disk.* add /data/inner to the entry db.disk')
     run({'db': 'echo 1 >/run/db.lock; sync /run/db.lock'}, words=('--strict',))
+    run({'db': 'echo 1 >/tmp/db.lock; sync /tmp/db.lock'}, 'db.fill = /tmp', words=('--strict',))
+    for file, advice in ('/tmp/log', 'move them from /tmp to a folder of'), ('/tmp/db/log', 'add /tmp/db to'):
+        output = run({'db': f'mkdir /tmp/db; echo x >{file}; sync {file}'}, 'db.fill = /tmp', words=('--strict',),
+                     code=2)
+        expect_text(file, output, f'{advice} the entry db.disk')
     run(script, 'accept-unsupported = fsync-outside-disk', words=('--strict',))
     run(script, 'db.disk = /other\ndb.disk = /other /data/inner', words=('--strict',))
     output = run({'db': 'echo x >/data/log; sync /data/log'}, 'db.share = files /data', words=('--strict',), code=2)

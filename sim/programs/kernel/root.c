@@ -360,13 +360,26 @@ void root_hide_status(const struct kernel *kernel, struct stat *status)
 
 static void put_advice(const struct program_host *host, const char *folder, struct text *why)
 {
-    text_str(why, " outside its simulated disk, so a power loss tests nothing there; add ");
+    text_str(why, " outside its simulated disk, so a power loss tests nothing there; ");
+    if (strcmp(folder, "/") == 0 || strcmp(folder, "/tmp") == 0) { /* neither can be on the disk */
+        text_format(why, "move them from %s to a folder of the entry %s.disk", folder, host->owner);
+        return;
+    }
+    text_str(why, "add ");
     text_quoted(why, span_text(folder));
     text_format(why, " to the entry %s.disk", host->owner);
 }
 
-/* Syncs of a folder alone protect no data, and neither do those of the lock files in /run, or
- * those on a tmpfs, which each start empties. */
+/* By default, MySQL and PostgreSQL put their sockets into /tmp, and sync a lock file for each. */
+static bool is_runtime_file(const char *path)
+{
+    return path_begins(path, "/dev/") || path_begins(path, "/run/") ||
+           path_begins(path, "/var/run/") || path_begins(path, "/tmp/simulated-") ||
+           (path_begins(path, "/tmp/") && span_has_suffix(span_text(path), ".lock"));
+}
+
+/* Syncs of a folder alone protect no data, and neither do those of lock files, or those on a
+ * tmpfs, which each start empties. */
 void root_question_sync(struct thread *thread, int descriptor)
 {
     struct kernel *kernel = thread->kernel;
@@ -381,8 +394,7 @@ void root_question_sync(struct thread *thread, int descriptor)
     if (kernel->root == NULL || !kernel->setup->host->keeps_data || kernel->has_unsafe_sync ||
         !tracee_stat(thread->tracee, descriptor, &status) || !S_ISREG(status.st_mode) ||
         status.st_nlink == 0 || !tracee_path_of(thread->tracee, descriptor, path, sizeof(path)) ||
-        path_begins(path, "/dev/") || path_begins(path, "/run/") ||
-        path_begins(path, "/var/run/") || path_begins(path, "/tmp/simulated-")) {
+        is_runtime_file(path)) {
         return;
     }
     mount = find_mount(kernel->root, path, &rest);
