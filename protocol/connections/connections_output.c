@@ -85,8 +85,11 @@ void conn_send_held(struct connections *connections, struct connection *connecti
         conn_work_wait(connections, connection, true);
         return;
     }
-    if (held->bytes == 0 || connection->unread.paused ||
-        conn_lease_forbids(connections, connection)) {
+    if (held->bytes == 0 || connection->unread.paused) {
+        return;
+    }
+    if (conn_lease_forbids(connections, connection)) {
+        conn_flow_waits(connections, connection, WAIT_LEASE, fx);
         return;
     }
     if (has_value && connections_work_is_spent(connections)) {
