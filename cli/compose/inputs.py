@@ -32,10 +32,11 @@ MACHINE_VARIABLES = ('PATH', 'HOME', 'PWD', 'DOCKER_CONFIG', 'DOCKER_CONTEXT', '
 
 
 def find_override(files: list[str]) -> list[str]:
-    """The file that `docker compose up` would add to this one."""
-    if len(files) > 1 or os.path.basename(files[0]) not in USUAL_NAMES:
-        return []
-    return [path for name in OVERRIDES if os.path.exists(path := os.path.join(os.path.dirname(files[0]), name))][:1]
+    """The file that `docker compose up` would add to the first one, unless it is among them."""
+    folder, name = os.path.split(files[0])
+    found = [path for override in OVERRIDES if os.path.exists(path := os.path.join(folder, override))][:1]
+    named = [os.path.abspath(file) for file in files]
+    return [path for path in found if name in USUAL_NAMES and os.path.abspath(path) not in named]
 
 
 def list_files(how: Recipe) -> list[str]:

@@ -95,7 +95,8 @@ def link_cache(folder: Path) -> None:
 
 def create(options: argparse.Namespace) -> None:
     name, folder = options.name, Path(options.name)
-    how = recipe.Recipe(f'{name}.programs', options.compose, options.service, split_names(options.nodes), override=True)
+    how = recipe.Recipe(f'{name}.programs', options.compose, options.service, split_names(options.nodes),
+                        override=len(options.compose) == 1)
     result, mounted = convert(how, options, folder.resolve())
     files = {**project.list_files(name, result, Path(options.starters)), **mounted, recipe.FILE: how.text(folder)}
     project.create(folder, files)

@@ -141,6 +141,10 @@ services:
     recipe.write_text(recipe.read_text().replace('"override": true', '"override": false'))
     expect_text('no override', make('db', 'update'), 'compose.override.yaml is not merged')
     expect('no override', entries('db')['db'], 'new')
+    Path('second.yaml').write_text('services: {db: {env_file: !reset null}}')
+    expect_text('two files', new('two', '--compose=second.yaml', '--image=db=oci-archive:db.tar', file='compose.yaml'),
+                'compose.override.yaml is not merged')
+    expect('a key that is reset', 'C=new' in entries('two')['db.environment'], False)
 
 
 main([changed_images, changed_daemon, changed_services, data_of_docker, earlier_release, real_inputs])
