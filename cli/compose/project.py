@@ -15,6 +15,12 @@ WORKFLOW = '.github/workflows/terrarium.yml'
 # For each service that differs from the starter: its options, its check and its client.
 VARIANTS = {'g-set': ('', 'eventual', 'set'), 'txn': (' isolation=strict-serializable', 'isolated', 'txn')}
 
+FIRST_START = ('# Each world boots from the files of one earlier first start, so none tests that start.\n'
+               'first-start once\n')
+ALL_FAULTS = 'FAULTS ?= --profile all\n'
+APPLICATION_FAULTS = ('# Many databases and queues do not survive a failed fsync, which an application cannot repair.\n'
+                      'FAULTS ?= --profile all --omit fail-fsync\n')
+
 
 def variant(cluster: Cluster) -> tuple[str, str, str]:
     return VARIANTS.get(cluster.workload, ('', 'linearizable', cluster.workload))
@@ -36,7 +42,9 @@ def adapt_scenario(text: str, cluster: Cluster) -> str:
     rest += f' date={datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(days=1)}'
     text = re.sub(r'\bn1\b', cluster.nodes[0], text).replace('expect linearizable', f'expect {check}')
     text = text.replace('set nodes=3, and ', '').replace('nodes=3 ', '')
-    return re.sub(r'^cluster .*\n(client .*\n)?', host_lines(cluster, rest), text, flags=re.MULTILINE)
+    # Entrypoints that are the workload would do their work in the first start.
+    lines = host_lines(cluster, rest) + ('' if cluster.workload == ENTRYPOINTS else FIRST_START)
+    return re.sub(r'^cluster .*\n(client .*\n)?', lines, text, flags=re.MULTILINE)
 
 
 def list_web_files(cluster: Cluster, front: Front) -> dict[str, str]:
@@ -61,6 +69,8 @@ def list_files(name: str, cluster: Cluster, starters: Path) -> dict[str, str]:
     files = {file: adapt_scenario((scenarios / file).read_text(encoding='utf-8'), cluster)
              for file in ('search.scn', 'smoke.scn')}
     files['Makefile'] = (starter('Makefile') + own('images.mk')).replace('lease.programs', f'{name}.programs')
+    if cluster.workload in ('tests', HTTP):
+        files['Makefile'] = files['Makefile'].replace(ALL_FAULTS, APPLICATION_FAULTS)
     files['.gitignore'] = '/images\n' + starter('.gitignore')
     files[WORKFLOW] = starter(WORKFLOW).replace(' make python3', ' make python3 curl skopeo umoci').replace(
         'Build or install your servers here.', 'If no registry has your images, get their archives here.')

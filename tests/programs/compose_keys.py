@@ -100,12 +100,17 @@ def aimed():
             (cluster, [], 'nodes: db1, db2, db3\n.*service=kv')]):
         write_compose(services)
         expect_text('the workload', new(f'p{number}', *images, *options), f'(?s){expected}')
+        for name in 'smoke.scn', 'search.scn':
+            expect_text(name, Path(f'p{number}', name).read_text(), '(?m)^first-start once$')
+        expect_text('the faults', Path(f'p{number}/Makefile').read_text(),
+                    '(?m)^FAULTS .= --profile all' + (' --omit fail-fsync$' if 'port' in expected else '$'))
 
 
 @in_folder
 def http_template():
     """The image has neither bash nor curl. With FORGET, its server does not come back after a restart."""
-    serve = 'test -e /started && $FORGET; touch /started; exec httpd -f -p 8000 -h /www'
+    serve = ('test -e /booted && $FORGET; test -e /started && touch /booted; touch /started; '
+             'exec httpd -f -p 8000 -h /www')
     write_compose({'web': {'image': 'db', 'command': ['sh', '-c', serve], 'ports': [{'target': 8000}], 'scale': 2,
                            'healthcheck': {'test': ['CMD', 'wget', 'http://localhost:8000/up']}}})
     new('web', shell_image())
