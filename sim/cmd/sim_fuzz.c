@@ -21,7 +21,8 @@
 /* sim_fuzz.c - `sim fuzz`: runs random worlds in worker processes. The parent counts and prints
  * them in the order of their seeds, and saves the first finding of each kind. */
 
-#define SEEDS_NAMED 20u /* per kind, because a finding may occur in half of all worlds */
+#define SEEDS_NAMED   20u      /* per kind, because a finding may occur in half of all worlds */
+#define SLOW_WORLD_US 5000000u /* of CPU time; such a world takes minutes to shrink */
 
 #define GRACE_MS 2000u /* for the worlds that are running at a stop signal */
 
@@ -155,6 +156,8 @@ static void tell_kind(struct campaign *campaign, struct finding_group *kind)
             printf("  before shrinking, at %llu.%06llu: %s\n",
                    (unsigned long long)(kind->story.at_us / 1000000),
                    (unsigned long long)(kind->story.at_us % 1000000), kind->story.what);
+            cli_story_print(stdout, kind->slow ? &kind->story : NULL,
+                            CLI_STORY_FAULTS | CLI_STORY_REST);
         }
         fflush(stdout);
     }
@@ -207,6 +210,7 @@ static void finding(struct campaign *campaign, const struct campaign_outcome *ou
     kind->needs = needs_of(campaign, outcome);
     kind->view = settings->view;
     kind->died = outcome->died;
+    kind->slow = outcome->cpu_us >= SLOW_WORLD_US;
     if (settings->findings != 0 && campaign->report.found >= settings->findings) {
         campaign->last = kind; /* the workers must not run further worlds while it is shrunk */
     } else {

@@ -18,6 +18,7 @@ struct finding_group {
     bool rough;               /* shrinking was stopped early */
     bool view;                /* also write a page of its run */
     bool died;                /* see struct campaign_outcome */
+    bool slow;                /* its story does not wait for the shrinker */
     bool titled;              /* its first line has been printed */
     bool told;                /* its story has been printed */
     struct run_story *shrunk; /* of the shrunk world, or NULL; the campaign frees it */

@@ -131,6 +131,26 @@ def interrupted():
     stop_search(signal.SIGINT)
 
 
+def slow_world():
+    """Such a world is described in full while it is still being shrunk."""
+    def burn(rounds):
+        return f'for ((a = 0; a < {rounds}; a++)); do for ((b = 0; b < 9999; b++)); do :; done; : >/dev/null; done'
+
+    before = os.times().children_user
+    subprocess.run(['bash', '-c', burn(20)], check=True)
+    Path('slow.sh').write_text(f'{burn(int(20 * 8 / (os.times().children_user - before)))}; echo BUG; sleep 9999')
+    Path('base.scn').write_text('cluster programs nodes=1\nwarmup 0s\nnever expect printed n1 "BUG"\n')
+    with subprocess.Popen([PROGRAM, 'sim', 'fuzz', 'base.scn', '--profile', 'quiet', '--seeds', '2..2', '--plain',
+                           '--program', 'node=bash slow.sh', '--save', 'slow'], stdout=subprocess.PIPE,
+                          text=True) as process:
+        early = ''
+        while 'last output' not in early and (line := process.stdout.readline()):
+            early += line
+        process.send_signal(signal.SIGINT)
+        expect_text('the rest of the report', early + '...\n' + process.stdout.read(),
+                    r'(?s)last output.*\.\.\.\n.*shrinking was stopped')
+
+
 def exact_programs():
     folder = Path('a {here} {id}} #\'"é').resolve()
     folder.mkdir()
@@ -152,4 +172,4 @@ def exact_programs():
 
 
 main([episodes, renamed_nodes, blamed_server, endless_outage, failed_start, checker, killed, interrupted,
-      exact_programs])
+      slow_world, exact_programs])
