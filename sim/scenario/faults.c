@@ -145,6 +145,10 @@ static const struct guest_param verb_disk_error[] = {
      .kind = GUEST_NUMBER,
      .flags = GUEST_KEYED,
      .help = "only this one of the affected operations fails, counted from now"},
+    {.name = "late",
+     .kind = GUEST_TIME,
+     .flags = GUEST_KEYED,
+     .help = "with nth=, an unmodified program gets the error so much later"},
 };
 static const struct guest_param verb_full[] = {
     {.name = "nth",
@@ -155,6 +159,10 @@ static const struct guest_param verb_full[] = {
      .kind = GUEST_FLAG,
      .flags = GUEST_OPTIONAL,
      .help = "one write of an unmodified program is short, and none fails"},
+    {.name = "late",
+     .kind = GUEST_TIME,
+     .flags = GUEST_KEYED,
+     .help = "with nth=, an unmodified program gets the error so much later"},
 };
 static const struct guest_param verb_narrow[] = {
     {.name = "KIB", .kind = GUEST_NUMBER, .help = "bandwidth in KiB per second"},
@@ -512,7 +520,7 @@ const struct scn_verb scn_verbs[] = {
      .kind = "fail-fsync",
      .not_live = LIVE_DISK,
      .help = "make[ every fsync{!nth}][ fsync number {nth}] of {1} fail; the affected data never "
-             "reaches the disk"},
+             "reaches the disk[, and the error arrives {late} later]"},
     {.name = "eio",
      .fault = SCN_EIO,
      .area = SCN_AREA_DISK,
@@ -523,7 +531,7 @@ const struct scn_verb scn_verbs[] = {
      .kind = "eio",
      .not_live = LIVE_DISK,
      .help = "make[ every disk operation{!nth}][ disk operation number {nth}] of {1} fail with an"
-             " I/O error"},
+             " I/O error[, which arrives {late} later]"},
     {.name = "full",
      .fault = SCN_FULL,
      .area = SCN_AREA_DISK,
@@ -534,7 +542,7 @@ const struct scn_verb scn_verbs[] = {
      .kind = "full",
      .not_live = LIVE_DISK,
      .help = "make the disk of {1} full[, only for write number {nth}][, so that one write is "
-             "short{short}]"},
+             "short{short}][, with an error that arrives {late} later]"},
     {.name = "stuck",
      .fault = SCN_STUCK,
      .area = SCN_AREA_DISK,

@@ -93,6 +93,16 @@ static void check_place(struct scn_parse *parse, const struct scn_arg *args)
             "another option of this line takes precedence over the position ");
 }
 
+/* Only a single error can be late. */
+static void check_late_error(struct scn_parse *parse, const struct scn_arg *late, bool is_single)
+{
+    if (late->given && !is_single) {
+        scn_wrong(parse, column_of(parse->line, late),
+                  "late= needs nth=, and does not work with `short`; found ", late->text);
+    }
+    check_latency(parse, late);
+}
+
 static void check_fault(struct scn_parse *parse, const struct scn_action *action)
 {
     const struct scn_arg *args = action->args;
@@ -117,6 +127,13 @@ static void check_fault(struct scn_parse *parse, const struct scn_action *action
         return;
     case SCN_STALL_THREADS:
         check_latency(parse, &args[SCN_STALL_TIME]);
+        return;
+    case SCN_EIO:
+    case SCN_FAIL_FSYNC:
+        check_late_error(parse, &args[1], args[0].given);
+        return;
+    case SCN_FULL:
+        check_late_error(parse, &args[2], args[0].given && !args[1].given);
         return;
     case SCN_NARROW:
     case SCN_HANDSHAKE:

@@ -16,6 +16,11 @@
 
 #define SIM_PAGE_BYTES 4096u
 
+/* As the bytes of an FX_SYNC: it saves the data of only these pages, and the length they need. */
+struct sim_range {
+    uint64_t from, end;
+};
+
 /* In FX_APPEND and SIM_SET_LENGTH: 0, or the end of a write whose last bytes are left out. */
 #define WRITTEN_END b
 

@@ -91,12 +91,16 @@ enum sim_disk_glitch {
     SIM_GLITCH_SYNC, /* counts syncs and replaces */
     SIM_GLITCH_SHORT /* counts the writes of a program that can be short */
 };
-/* Only the nth operation from now fails, as with that flag of struct sim_disk. 0 cancels it. */
-void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind, uint64_t nth);
+/* Only the nth operation from now fails, as with that flag of struct sim_disk. 0 cancels it.
+ * A program gets the error `late_us` after that operation. */
+void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind, uint64_t nth,
+                    uint64_t late_us);
 /* Count a call of a program that this kind affects. True if it is the one to fail. */
 bool sim_take_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind);
 /* True while that operation is still to come. */
 bool sim_has_glitch(const struct sim *sim, uint32_t process);
+/* For how long the kernel of a program must still hold back the error of the last such failure. */
+uint64_t sim_glitch_wait_us(const struct sim *sim, uint32_t process);
 /* When the last such failure is reported to the process; 0 if there was none. */
 uint64_t sim_glitch_us(const struct sim *sim, uint32_t process);
 

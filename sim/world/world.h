@@ -211,12 +211,14 @@ struct sim_write {
     uint64_t length;     /* of the file after it */
     int64_t modified_ns; /* of the file before it */
     /* Of a program on a real file system (journal.c): */
-    bool resizes;       /* it is also an entry of sim_cache.changes */
-    bool allocates;     /* it needs a new length or new blocks */
-    bool early;         /* it is written back as soon as names are */
-    bool undone;        /* the power loss has taken that entry, that length or those blocks */
-    uint64_t serial;    /* sim_cache.serial before it */
-    uint64_t allocated; /* the leading bytes that could be overwritten in place before it */
+    bool resizes;             /* it is also an entry of sim_cache.changes */
+    bool allocates;           /* it needs a new length or new blocks */
+    bool early;               /* it is written back as soon as names are */
+    bool undone;              /* the power loss has taken that entry, that length or those blocks */
+    uint64_t serial;          /* sim_cache.serial before it */
+    uint64_t allocated;       /* the leading bytes that could be overwritten in place before it */
+    struct sim_range written; /* what the program has written, without holes but with padding */
+    uint64_t saved_length;    /* what a sync of a range has made durable right after it; else 0 */
 };
 struct sim_file {
     enum file_dir dir;
@@ -252,10 +254,12 @@ struct sim_job {
     enum fx_kind kind;
     enum err err;
     uint64_t tag;
-    uint64_t mark;         /* how far a sync reaches in file->writes, a relink in its journal */
-    bool barrier;          /* the process waits for this job */
-    bool data_only;        /* for programs: it is an fdatasync */
-    uint64_t changes_mark; /* for programs: how far a sync reaches in sim_cache.changes */
+    uint64_t mark;          /* how far a sync reaches in file->writes, a relink in its journal */
+    bool barrier;           /* the process waits for this job */
+    bool data_only;         /* for programs: it is an fdatasync */
+    uint64_t changes_mark;  /* for programs: how far a sync reaches in sim_cache.changes */
+    struct sim_range range; /* for programs: of a sync that saves only those pages; else empty */
+    uint64_t length;        /* that those pages need */
     struct sim_file *file;
     uint8_t *bytes; /* of a read */
     uint64_t len;
@@ -279,6 +283,10 @@ struct sim_disk_journal {
     uint64_t told; /* as file->told */
     struct ring relinks;
 };
+/* A page of a program's file. Its writes before these are on their way to the disk, or durable. */
+struct sim_page {
+    uint64_t submitted, saved;
+};
 /* What a file or folder of a program keeps when its name changes. */
 struct sim_inode {
     struct sim_file_status status; /* except for `length` and `stale` */
@@ -294,11 +302,14 @@ struct sim_inode {
     /* A hard link is only a name. It holds the file that has its content and status, even after
      * that file has lost its own name. NULL for other files. */
     struct sim_file *original;
+    struct sim_page *pages; /* of ranges.c; may be NULL */
+    uint64_t page_count;
     /* Of journal.c: */
     uint64_t sync_serial, data_serial; /* an fsync or fdatasync commits the changes before these */
-    uint64_t written_end;              /* of its content, including written zeros */
-    uint64_t rewrite_end_us;           /* until then, its writes replace content that was cut off */
-    bool logged;                       /* it may be in the log of Btrfs */
+    uint64_t allocation_serial; /* or before this one, if it saves new blocks or a new length */
+    uint64_t written_end;       /* of its content, including written zeros */
+    uint64_t rewrite_end_us;    /* until then, its writes replace content that was cut off */
+    bool logged;                /* it may be in the log of Btrfs */
     /* Scratch values of entries.c. */
     uint64_t entry_pass, status_pass, content_pass, length_pass, name_pass;
     struct sim_file *folder;
@@ -335,8 +346,10 @@ struct sim_store {
     struct sim_file *last; /* the file used last: most effects name it again */
     uint64_t unmade;       /* hash of the name of a file that an append failed to create; or 0 */
     enum sim_disk_glitch glitch;
-    uint64_t glitch_nth; /* operations until then; 0: none fails */
-    uint64_t glitch_us;  /* sim_glitch_us */
+    uint64_t glitch_nth;     /* operations until then; 0: none fails */
+    uint64_t glitch_us;      /* sim_glitch_us */
+    uint64_t glitch_late_us; /* by so much its error is delayed */
+    uint64_t late_end_us;    /* when the last such delay ends */
     struct sim_disk_journal journals[DEVICES];
     struct sim_lane lanes[LANES];
     struct sim_cache *cache; /* for programs; else NULL */
@@ -926,8 +939,9 @@ void sim_cache_tell_stores(struct sim *sim, struct sim_process *p);
 /* An fsync of the file is about to be queued as `job`. */
 void sim_cache_submit(struct sim *sim, struct sim_store *disk, const struct effect *effect,
                       struct sim_job *job);
-/* An fsync of the file fails: its unsynced writes stay readable, but count as clean. */
-void sim_cache_give_up(struct sim *sim, struct sim_store *disk, struct sim_file *file);
+/* A sync fails: the unsynced writes that it covers stay readable, but count as clean. */
+void sim_cache_give_up(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                       const struct effect *sync);
 /* The program has ended. After a power loss, the files have the names that survive, and the bytes
  * of failed fsyncs are gone. */
 void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind kind);

@@ -116,6 +116,18 @@ def own_workload():
         expect(options, 'trickle reads=' in text, reads_back)
 
 
+def after_errors():
+    """A restart follows some aimed errors. More writes follow the others, most of which are late."""
+    Path('base.scn').write_text('cluster programs nodes=1 service=kv\n')
+    words = *store(), '--profile', 'disk', '--print', '--seeds'
+    text = ''.join(sim('fuzz', 'base.scn', *words, seed) for seed in (4, 5, 12, 13, 20, 21))
+    attempts = [part for part in text.split('all as Hit') if re.match(r'.*\n +(eio|full|fail-fsync) Hit', part)]
+    late = [part for part in attempts if re.match(r'.*\n.* late=.*\n.* rush ', part)]
+    restarts = [part for part in attempts if 'crash Hit' in part]
+    check(min(len(late), len(restarts)) >= len(attempts) / 5 > 0, f'{len(late)}, {len(restarts)} of {len(attempts)}')
+    expect('late errors with a restart', set(late) & set(restarts), set())
+
+
 def walk():
     """n1 has all data, so the calibration measures a failover only if another node claims to lead."""
     Path('base.scn').write_text('cluster programs service=kv survives=1 leader=leads\n')
@@ -164,4 +176,4 @@ def flood():
 
 
 main([file_events, pairs, even_coverage, stack_traces, lines_come_last, trickle, own_workload, walk, large_values,
-      cached_calibration, flood])
+      cached_calibration, flood, after_errors])

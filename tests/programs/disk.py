@@ -272,6 +272,60 @@ def failed_fsyncs():
         "do print(*(attempt(os.fsync, file) for file in (one, os.open('a', 0), other, other)))"), ['EIO', '0 0 EIO 0'])
 
 
+def synced_ranges():
+    """O_DSYNC and msync save only their pages, and the length that those need. Btrfs saves the whole file."""
+    code = '''import mmap
+def dsync(text, offset):
+    os.pwrite(os.open('a', os.O_WRONLY | os.O_DSYNC), text.encode(), offset)
+def msync(offset):
+    mmap.mmap(os.open('a', os.O_RDWR), 0).flush(offset, 1)
+def pages():
+    data = open('a').read()
+    return ' '.join([*(data[at:at + 2].replace('\\0', '0') for at in range(0, len(data), 4096)), str(len(data))])
+if os.listdir():
+    print(pages())
+else:
+    put('a', 'o' * 8192), os.sync()'''
+    fail = 'fail-fsync c1 nth=1'
+    for lines, left, on_btrfs in (
+            (["put('a', 'x', 4096); put('a', 'y'); dsync('z', 1)"], 'yz oo 8192', 'yz xo 8192'),
+            (["put('a', 'x'); put('a', 'y', 4096); msync(4096)"], 'oo yo 8192', 'xo yo 8192'),
+            (["put('a', 'x', 4096); dsync('y', 0); put('a', 'z')"], 'yo oo 8192', 'yo xo 8192'),
+            (["put('a', 'xx', 8192); dsync('y', 0)"], 'yo oo 8192', 'yo oo xx 8194'),
+            (["put('a', 'xx', 8192); dsync('y' + chr(0) * 999, 12288)"], 'oo oo 00 y0 13288', 'oo oo xx y0 13288'),
+            (["put('a', 'x'); os.truncate('a', 4097); dsync('y', 4098)"], 'oo o0 4099', 'xo o0 4099'),
+            ([fail, "put('a', 'x', 4096); attempt(dsync, 'y', 0); sync('a')"], 'oo xo 8192', 'oo oo 8192'),
+            (["put('a', 'x', 4096); dsync('y', 0)", fail, "attempt(sync, 'a')"], 'yo oo 8192', 'yo xo 8192')):
+        lines = [line if line == fail else f'do {line}' for line in lines]
+        for rules in 'ext4', 'posix', 'btrfs':
+            expect(f'{rules}: {lines}', results(code, *lines, POWER, setup=f'disk c1 rules={rules}\n'),
+                   [on_btrfs if rules == 'btrfs' else left])
+    torn = code + "\nput('a', 'o' * 8192), sync('a'), put('a', 'x', 4096), dsync('y', 0), put('a', 'z', 1)"
+    expect('after tears', set(results(torn, *[POWER] * 30, setup='disk c1 rules=xfs tear=100%\n', words=('--seed', 1))),
+           {f'{first} {second} 8192' for first in ('yo', 'yz') for second in ('oo', 'xo')})
+
+
+def late_errors():
+    """Only the failing call waits, and later syncs of its file. Every waiting thread ends."""
+    code = '''import threading
+def timed(name, call, *args):
+    start = time.monotonic()
+    threading.Thread(target=lambda: print(name, attempt(call, *args), round(time.monotonic() - start, 1))).start()
+    time.sleep(0.1)
+put('a', 'x'), put('b', 'x')
+file, other = os.open('a', os.O_RDWR), os.open('b', os.O_RDWR)'''
+    for fault, call, error in (('eio', "os.write, file, b'y'", 'EIO'), ('eio', "os.open, 'a', 0", 'EIO'),
+                               ('full', "mkdir, 'd'", 'ENOSPC'), ('eio', 'os.fsync, file', 'EIO'),
+                               ('fail-fsync', 'os.fsync, file', 'EIO')):
+        lines = (f'{fault} c1 nth=1 late=1500ms for 1001ms',
+                 f"do timed('first', {call}); timed('other', os.fsync, other); timed('same', os.fsync, file)", 'do 0')
+        expect(f'{fault}: {call}', sorted(results(code, *lines)),
+               [f'first {error} 1.5', 'other 0 0.0', f'same 0 {1.3 if "fsync" in call else 0.0}'])
+    expect('a kill before the error', results(code + "\ntimed('start', os.fsync, file)", 'eio c1 nth=1 late=9s',
+                                              "do timed('first', os.fsync, file)", KILL), ['start 0 0.0'] * 2)
+    expect_text('a lasting fault', run('', 'eio c1 late=1s', exit_code=2), 'late= needs nth=')
+
+
 def torn_lengths():
     """ext4 and XFS leave a length that the file has had, or the end of a page of an append."""
     files = {'grown': ("os.truncate('grown', 65536); put('grown', 'x' * 1000, 16384)", {1000, 65536}),
@@ -395,7 +449,7 @@ else:
                                                write + '; view.flush()', POWER), 'new!'),
             ('a crash at a line', (write + "; print('now'); view[:1] = b'f'\"\n"
                                    'on c1 prints "now"\n crash c1 for 1ms #',), 'new!')):
-        expect(what, results(code, *lines)[-1].split(' ')[1:] or [''], [found])
+        expect(what, results(code, *lines, setup='disk c1 rules=ext4\n')[-1].split(' ')[1:] or [''], [found])
     expect('mprotect', results('print(tree()); put("a", "x"); at = map_file("a"); libc.mprotect(at, 1, 3)\n'
                                'ctypes.memset(at, 121, 1)', KILL)[-1], 'a=y')
 
@@ -445,6 +499,9 @@ mkdir('d'), mkdir('e'), mkdir('e/b'), put('d/a', 'A'), put('e/b/c', 'C'), os.syn
     for rules in 'ext4', 'btrfs', 'posix':
         setup = f'disk c1 rules={rules} keep=40%\n'
         expect(rules, set(results(code, *[POWER] * 8, setup=setup, words=('--seed', 1))[1:]), {before, after})
+    files = "print(tree())\nif not os.listdir(): put('a', 'A'), put('b', 'B'), os.sync(), exchange('a', 'b'), sync('a')"
+    for rules, left in ('ext4', 'a=B b=A'), ('xfs', 'a=A b=B'):
+        expect(f'a sync of one file on {rules}', results(files, POWER, setup=f'disk c1 rules={rules}\n')[-1], left)
     for synced in 'd', 'e', 'e/b':
         expect(f'a sync of {synced}', results(f'{code}; sync("{synced}")', POWER)[1:], [after])
 
@@ -488,4 +545,4 @@ def rename_without_fsync():
 
 main([sequences, random_losses, power_losses, order_of_losses, failed_fsyncs, full_disk, status, bypasses, limits,
       mappings, links, torn_lengths, lost_pages, writes_without_waiting, retried_fsync, rename_without_fsync,
-      file_systems, chosen_file_system, unnamed_files, exchanges, named_pipes])
+      file_systems, chosen_file_system, unnamed_files, exchanges, named_pipes, synced_ranges, late_errors])

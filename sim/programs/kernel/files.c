@@ -112,7 +112,8 @@ static int64_t file_write_at(struct thread *thread, struct object *file,
     len = (size_t)written;
     volume_write(thread->kernel, node, offset, span_make(bytes, len), MIN(same, len));
     if ((flags & O_DSYNC) != 0) { /* O_SYNC has that bit too */
-        volume_sync(thread, node, (flags & O_SYNC) != O_SYNC);
+        volume_sync_range(thread, node, (flags & O_SYNC) != O_SYNC,
+                          (struct sim_range){offset, offset + len});
     }
     return volume_await(thread, written);
 }

@@ -234,6 +234,7 @@ struct thread {
         uint64_t mask_at; /* of the signal mask during the wait; 0: the usual one */
         uint64_t disk_tag;
         int64_t result;         /* after the disk has responded */
+        int late_error;         /* see volume_faults.c */
         size_t moved;           /* bytes that a blocking call has transferred */
         uint32_t done;          /* the messages or requests of a batch that are complete */
         uint64_t since_ns;      /* from which the timeout of a batch counts */
@@ -675,6 +676,8 @@ bool volume_attach(struct kernel *kernel);
 void volume_free(struct kernel *kernel);
 void volume_release(struct kernel *kernel, struct node *node);
 void volume_done(struct kernel *kernel, const struct input *in);
+/* End the syncs whose late error is due. Returns the next such time, or `next_ns` if earlier. */
+uint64_t volume_end_syncs(struct kernel *kernel, uint64_t next_ns);
 /* Can the program write to a data file without a system call? */
 bool mappings_exist(const struct kernel *kernel);
 /* Look for such writes if that is due, or if the program has ended. Returns the next such time, or

@@ -189,8 +189,7 @@ HANDLER(mprotect)
     return result;
 }
 
-/* MS_SYNC is an fdatasync of a range (mm/msync.c). The model includes all that write has put into
- * the file, and all that write-back has already found. */
+/* MS_SYNC is an fdatasync of a range. Source: Linux mm/msync.c. */
 HANDLER(msync)
 {
     const int flags = arg_int(thread, 2);
@@ -206,9 +205,10 @@ HANDLER(msync)
         return result;
     }
     while ((node = mapping_next(thread, &mapping)) != NULL) {
-        mapping_collect(thread->kernel, node, mapping.offset,
-                        mapping.offset + (mapping.end - mapping.start));
-        volume_sync(thread, node, true);
+        const struct sim_range range = {mapping.offset,
+                                        mapping.offset + (mapping.end - mapping.start)};
+
+        volume_sync_range(thread, node, true, range);
     }
     return volume_await(thread, 0);
 }

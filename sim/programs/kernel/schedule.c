@@ -214,6 +214,7 @@ static uint64_t schedule_wake(struct kernel *kernel, uint64_t *next_ns)
     uint64_t ready = 0;
 
     *next_ns = mappings_write_back(kernel, connection_retry(kernel, timers_fire(kernel)));
+    *next_ns = volume_end_syncs(kernel, *next_ns);
     inotify_collect(kernel);
     async_signal(kernel);
     for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {

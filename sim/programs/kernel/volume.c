@@ -19,12 +19,13 @@
 
 #define PADDING_MIN 512u /* fewer zeros at the end of a write count as data */
 
-/* An fsync that the disk has not answered. */
+/* An fsync that has not ended. */
 struct sync {
     struct list link;
     uint64_t tag;
     uint64_t call_tag; /* the disk_tag of the thread that waits for it */
     struct node *node;
+    bool answered, failed; /* by the disk */
 };
 
 /* ---- nodes ---- */
@@ -644,16 +645,14 @@ void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, str
 
 /* ---- fsync ---- */
 
-void volume_sync(struct thread *thread, struct node *node, bool data_only)
+/* `range` is empty, or a struct sim_range. */
+static void sync_begin(struct thread *thread, struct node *node, bool data_only, struct span range)
 {
     struct kernel *kernel = thread->kernel;
     struct sync *sync;
 
     if (node->name[0] == 0 || node->original != NULL) {
         return;
-    }
-    if (thread->call.number != SYS_msync) {
-        mapping_collect(kernel, node, 0, UINT64_MAX);
     }
     sync = kernel_get(kernel, sizeof(*sync));
     sync->tag = ++kernel->serial;
@@ -666,7 +665,31 @@ void volume_sync(struct thread *thread, struct node *node, bool data_only)
     list_push(&kernel->volume->syncs, &sync->link);
     volume_emit(
         kernel, node,
-        (struct effect){.kind = FX_SYNC, .a = data_only ? SIM_SYNC_DATA : 0, .tag = sync->tag});
+        (struct effect){
+            .kind = FX_SYNC, .a = data_only ? SIM_SYNC_DATA : 0, .tag = sync->tag, .bytes = range});
+}
+
+void volume_sync(struct thread *thread, struct node *node, bool data_only)
+{
+    mapping_collect(thread->kernel, node, 0, UINT64_MAX);
+    sync_begin(thread, node, data_only, (struct span){0});
+}
+
+/* Btrfs ignores the range. The mixed rules of release 0.7 use it only for mapped writes. */
+void volume_sync_range(struct thread *thread, struct node *node, bool data_only,
+                       struct sim_range range)
+{
+    struct kernel *kernel = thread->kernel;
+    const enum sim_file_system system = sim_disk_file_system(kernel->run->sim, kernel->number);
+
+    if (system == SIM_FS_BTRFS || (system == SIM_FS_MIXED && thread->call.number != SYS_msync)) {
+        volume_sync(thread, node, data_only);
+        return;
+    }
+    mapping_collect(kernel, node, range.from / BLOCK_BYTES * BLOCK_BYTES,
+                    (range.end + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES);
+    sync_begin(thread, node, data_only,
+               span_make(&range, system == SIM_FS_MIXED ? 0 : sizeof(range)));
 }
 
 int64_t volume_await(struct thread *thread, int64_t result)
@@ -681,12 +704,12 @@ int64_t volume_await(struct thread *thread, int64_t result)
 }
 
 /* The first waiting fsync with that tag, of its own or of its call; NULL if there is none. */
-static struct sync *sync_find(const struct volume *volume, uint64_t tag)
+static struct sync *sync_find(const struct volume *volume, uint64_t tag, bool of_call)
 {
     for (struct list *at = volume->syncs.next; at != &volume->syncs; at = at->next) {
         struct sync *sync = LIST_ITEM(at, struct sync, link);
 
-        if (sync->tag == tag || sync->call_tag == tag) {
+        if ((of_call ? sync->call_tag : sync->tag) == tag) {
             return sync;
         }
     }
@@ -709,32 +732,63 @@ static void sync_answer(struct thread *thread, const struct sync *sync, bool fai
         guest_disk_has_failed(thread->kernel->run, thread->kernel->number);
         thread->now.result = -EIO;
     }
-    if (sync_find(thread->kernel->volume, sync->call_tag) == NULL) {
+    if (sync_find(thread->kernel->volume, sync->call_tag, true) == NULL) {
         thread_wake(thread);
     }
 }
 
-/* The file is missing only if a fault has removed it behind the page cache. */
-void volume_done(struct kernel *kernel, const struct input *in)
+static void sync_end(struct kernel *kernel, struct sync *sync)
 {
-    const bool failed = in->done.err != ERR_OK && in->done.err != ERR_MISSING;
-    struct sync *sync = sync_find(kernel->volume, in->done.tag);
-
-    ENSURE(sync != NULL);
     list_take(&sync->link);
-    if (failed) {
-        sync->node->failures++;
-        sync->node->status.stale = true;
-        sync->node->rewrites = true;
-    }
+    sync->node->failures += sync->failed ? 1 : 0;
     for (struct list *at = kernel->threads.next; at != &kernel->threads; at = at->next) {
         struct thread *thread = LIST_ITEM(at, struct thread, link);
 
         if (thread->now.disk_tag == sync->call_tag) {
-            sync_answer(thread, sync, failed);
+            sync_answer(thread, sync, sync->failed);
         }
     }
     aio_synced(kernel, sync->tag);
     volume_release(kernel, sync->node);
     kernel_put(kernel, sync, sizeof(*sync));
+}
+
+uint64_t volume_end_syncs(struct kernel *kernel, uint64_t next_ns)
+{
+    struct volume *volume = kernel->volume;
+
+    if (!volume->has_answers) {
+        return next_ns;
+    }
+    volume->has_answers = false;
+    for (struct list *at = volume->syncs.next, *next; at != &volume->syncs; at = next) {
+        struct sync *sync = LIST_ITEM(at, struct sync, link);
+
+        next = at->next;
+        if (sync->answered && sync->node->late_ns <= kernel->now_ns) {
+            sync_end(kernel, sync);
+        } else if (sync->answered) {
+            volume->has_answers = true;
+            next_ns = MIN(next_ns, sync->node->late_ns);
+        }
+    }
+    return next_ns;
+}
+
+/* The file is missing only if a fault has removed it behind the page cache. A later sync of a file
+ * waits for the same pages on Linux, so it must not overtake a late error. */
+void volume_done(struct kernel *kernel, const struct input *in)
+{
+    struct sync *sync = sync_find(kernel->volume, in->done.tag, false);
+
+    ENSURE(sync != NULL);
+    sync->answered = true;
+    sync->failed = in->done.err != ERR_OK && in->done.err != ERR_MISSING;
+    if (sync->failed) {
+        sync->node->status.stale = true;
+        sync->node->rewrites = true;
+        sync->node->late_ns = MAX(sync->node->late_ns, volume_error_due_ns(kernel));
+    }
+    kernel->volume->has_answers = true;
+    (void)volume_end_syncs(kernel, NEVER);
 }

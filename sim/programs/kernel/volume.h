@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "sim/programs/kernel/kernel_in.h"
+#include "sim/world/cached.h"
 #include "sim/world/file_events.h"
 #include "sim/world/impact.h"
 
@@ -33,6 +34,7 @@ struct node {
     uint64_t stored; /* its length without trailing zeros (sim/world/program.h) */
     uint32_t users;
     uint64_t failures; /* of fsyncs */
+    uint64_t late_ns;  /* its syncs wait until then, behind one whose error is late */
     bool evicted;      /* it may have pages that cannot be read */
     /* Once it has had a writable shared mapping: */
     struct list watched; /* in volume->watched */
@@ -45,6 +47,7 @@ struct volume {
     int root;     /* a descriptor of the simulator for the program's "/" */
     dev_t device; /* of the tmpfs */
     struct list nodes, syncs, watched;
+    bool has_answers; /* a sync may have its answer, and not have ended */
     struct list inotifies;
     struct {
         uint32_t count, real[2]; /* the last two, with the newest first */
@@ -150,6 +153,9 @@ void volume_take_status(struct sim_file_status *status, const struct stat *real)
 
 /* Start an fsync for the thread's call, which may start several. */
 void volume_sync(struct thread *thread, struct node *node, bool data_only);
+/* The same for O_DSYNC, O_SYNC and msync. */
+void volume_sync_range(struct thread *thread, struct node *node, bool data_only,
+                       struct sim_range range);
 /* Wait for those, if there are any. The call then returns `result` or an error. */
 int64_t volume_await(struct thread *thread, int64_t result);
 
@@ -165,6 +171,8 @@ int64_t volume_check_open(struct thread *thread, const struct node *node);
 int64_t volume_check_write(struct thread *thread, const struct node *node, uint64_t offset,
                            size_t *len);
 bool volume_is_full(const struct kernel *kernel, const struct node *node);
+/* When the error of the last single failure is due, on the monotonic clock; 0 if it is not late. */
+uint64_t volume_error_due_ns(const struct kernel *kernel);
 /* The program learns of a fault of the disk. */
 void volume_note_error(const struct kernel *kernel, enum sim_impact impact);
 

@@ -13,7 +13,8 @@ int64_t volume_announce(struct thread *thread, enum sim_at at, const char *name)
     struct kernel *kernel = thread->kernel;
     const struct span file = span_text(name);
 
-    if (thread->now.announced || file.len == 0 || span_has_suffix(file, "/")) {
+    if (thread->now.announced || thread->now.late_error != 0 || file.len == 0 ||
+        span_has_suffix(file, "/")) {
         return 0;
     }
     if (at == SIM_AT_READ) {
@@ -53,12 +54,45 @@ static bool takes_glitch(const struct kernel *kernel, enum sim_disk_glitch kind)
     return true;
 }
 
+uint64_t volume_error_due_ns(const struct kernel *kernel)
+{
+    const uint64_t wait_us = sim_glitch_wait_us(kernel->run->sim, kernel->number);
+
+    return wait_us == 0 ? 0 : kernel->now_ns + wait_us * 1000;
+}
+
+/* The call has taken a glitch. If that is late, the thread waits, and then repeats its call. */
+static int64_t fail_once(struct thread *thread, int error)
+{
+    const uint64_t due_ns = volume_error_due_ns(thread->kernel);
+
+    if (due_ns == 0) {
+        return -error;
+    }
+    thread->now.late_error = error;
+    thread->state = THREAD_DISK;
+    thread->deadline_ns = due_ns;
+    return CALL_WAITS;
+}
+
+/* The repeated call gets its error, whatever the state of the disk is by now. Otherwise 0. */
+static int64_t take_late_error(struct thread *thread)
+{
+    const int error = thread->now.late_error;
+
+    if (error != 0) {
+        thread->now.late_error = 0;
+        guest_disk_has_failed(thread->kernel->run, thread->kernel->number);
+    }
+    return -error;
+}
+
 int64_t volume_check(struct thread *thread, const struct node *node, bool needs_space)
 {
     struct kernel *kernel = thread->kernel;
 
-    if (!node->on_disk) {
-        return 0;
+    if (!node->on_disk || thread->now.late_error != 0) {
+        return take_late_error(thread);
     }
     switch (sim_disk_state(kernel->run->sim, kernel->number, node->dir)) {
     case SIM_DISK_WORKS:
@@ -79,9 +113,9 @@ int64_t volume_check(struct thread *thread, const struct node *node, bool needs_
         return CALL_WAITS;
     }
     if (needs_space && takes_glitch(kernel, SIM_GLITCH_FULL)) {
-        return -ENOSPC;
+        return fail_once(thread, ENOSPC);
     }
-    return takes_glitch(kernel, SIM_GLITCH_EIO) ? -EIO : 0;
+    return takes_glitch(kernel, SIM_GLITCH_EIO) ? fail_once(thread, EIO) : 0;
 }
 
 int64_t volume_check_at(struct thread *thread, enum sim_at at, const struct node *node,
@@ -97,8 +131,13 @@ int64_t volume_check_open(struct thread *thread, const struct node *node)
 {
     const int64_t result = volume_announce(thread, SIM_AT_READ, node->name);
 
-    return result == 0 && node->on_disk && takes_glitch(thread->kernel, SIM_GLITCH_EIO) ? -EIO
-                                                                                        : result;
+    if (result != 0) {
+        return result;
+    }
+    if (!node->on_disk || thread->now.late_error != 0) {
+        return take_late_error(thread);
+    }
+    return takes_glitch(thread->kernel, SIM_GLITCH_EIO) ? fail_once(thread, EIO) : 0;
 }
 
 bool volume_is_full(const struct kernel *kernel, const struct node *node)

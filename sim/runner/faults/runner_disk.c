@@ -66,6 +66,7 @@ static bool disk_set_glitch(struct run *run, uint32_t process, enum scn_fault fa
                             const struct scn_arg *args, bool on)
 {
     const bool is_short = fault == SCN_FULL && args[1].given;
+    const struct scn_arg *late = &args[fault == SCN_FULL ? 2 : 1];
     enum sim_disk_glitch kind = is_short ? SIM_GLITCH_SHORT : SIM_GLITCH_FULL;
 
     if ((fault != SCN_EIO && fault != SCN_FULL && fault != SCN_FAIL_FSYNC) ||
@@ -78,7 +79,11 @@ static bool disk_set_glitch(struct run *run, uint32_t process, enum scn_fault fa
     if (fault != SCN_FULL) {
         kind = fault == SCN_EIO ? SIM_GLITCH_EIO : SIM_GLITCH_SYNC;
     }
-    sim_set_glitch(run->sim, process, kind, !on ? 0 : args[0].given ? (uint64_t)args[0].number : 1);
+    sim_set_glitch(run->sim, process, kind,
+                   !on             ? 0
+                   : args[0].given ? (uint64_t)args[0].number
+                                   : 1,
+                   late->given && sim_is_program(run->sim, process) ? (uint64_t)late->number : 0);
     return true;
 }
 
@@ -141,7 +146,7 @@ static void disk_set(struct run *run, uint32_t process, enum scn_fault fault,
         }
         run_await_end(run, run->acting, IMPACTS_DISK, process, process);
         disk = *base;
-        sim_set_glitch(run->sim, process, SIM_GLITCH_EIO, 0);
+        sim_set_glitch(run->sim, process, SIM_GLITCH_EIO, 0, 0);
         break;
     default:
         return;

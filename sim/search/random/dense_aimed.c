@@ -58,6 +58,14 @@ static void provoke_return(struct dense *dense, const struct event_sighting *see
     dense_end_outage(dense, outage, span_text("all"));
 }
 
+/* Does a single server have this event only after many writes? */
+static bool needs_rush(const struct dense *dense, const struct event_sighting *seen,
+                       enum event_phase phase)
+{
+    return phase != PHASE_STEADY && dense->world->servers == 1 &&
+           seen->first_ms >= CALIBRATION_RUSH_MS;
+}
+
 /* Returns the outage that lasts during the event. */
 static struct outage provoke(struct dense *dense, const struct event_sighting *seen,
                              enum event_phase phase)
@@ -69,8 +77,7 @@ static struct outage provoke(struct dense *dense, const struct event_sighting *s
         if (seen->first_ms > dense->failover_ms) {
             dense_rush(dense, CALIBRATION_MISSED);
         }
-    } else if (phase != PHASE_STEADY && dense->world->servers == 1 &&
-               seen->first_ms >= CALIBRATION_RUSH_MS) {
+    } else if (needs_rush(dense, seen, phase)) {
         dense_rush(dense, CALIBRATION_RUSH);
     } else if (phase != PHASE_STEADY) {
         provoke_return(dense, seen);
@@ -115,6 +122,20 @@ static uint64_t inject(struct dense *dense, struct pair pair)
     return for_ms;
 }
 
+/* Code that undoes a failed call must cope with the calls that have succeeded meanwhile. Returns
+ * the time by which the error has arrived. */
+static uint64_t inject_late(struct dense *dense, enum pair_fault fault)
+{
+    const uint64_t late_ms = draws_spread(&dense->world->draws, 64, 2047);
+
+    dense_put_action(dense,
+                     fault == PAIR_EIO    ? "eio <focus> nth=1 late=#ms for 10ms"
+                     : fault == PAIR_FULL ? "full <focus> nth=1 late=#ms for 10ms"
+                                          : "fail-fsync <focus> nth=1 late=#ms for 10ms",
+                     late_ms);
+    return late_ms + 2 * BRIEF_MS;
+}
+
 static void trickle(struct dense *dense, const char *words, uint64_t count)
 {
     dense_wait(dense, 0);
@@ -148,24 +169,34 @@ static void put_attempt(struct dense *dense, struct pair pair, const struct trig
                         enum event_phase phase)
 {
     const bool is_error = trigger->at_call && pair.fault != PAIR_STUCK;
-    const bool examines = is_error && dense->world->servers == 1 && dense_can_trickle(dense);
-    struct outage outage = provoke(dense, &pair.event->seen[phase][trigger->actor], phase);
+    /* A restart shows the damage in the files, but erases that in memory. */
+    const bool restarts = is_error && dense_one_in(dense, 2);
+    const bool goes_on = is_error && !restarts;
+    const bool is_late = goes_on && pair.fault != PAIR_SHORT && !dense_one_in(dense, 4);
+    const bool examines = restarts && dense->world->servers == 1 && dense_can_trickle(dense);
+    const struct event_sighting *seen = &pair.event->seen[phase][trigger->actor];
+    const uint64_t writes = needs_rush(dense, seen, phase) ? CALIBRATION_RUSH : CALIBRATION_MISSED;
+    struct outage outage = provoke(dense, seen, phase);
     uint64_t for_ms;
 
     dense->world->focus = span_text("Hit");
     dense_await_trigger(dense, "all as <focus> ", trigger, phase);
-    for_ms = inject(dense, pair);
+    for_ms = is_late ? inject_late(dense, pair.fault) : inject(dense, pair);
     if (examines) {
         trickle(dense, "trickle", 0);
+    } else if (is_late) {
+        dense_rush(dense, writes);
     }
     dense_wait(dense, for_ms);
     outage.kinds |= is_error ? BIT(CRASH) : 0; /* it may have exited */
     dense_end_outage(dense, outage, span_text("all"));
     if (examines) {
         examine_single_server(dense);
-    } else if (is_error && dense_one_in(dense, 2)) {
+    } else if (restarts) {
         dense_await_progress(dense, 2, false);
         restart(dense);
+    } else if (goes_on) {
+        dense_rush(dense, writes);
     }
     dense_await_progress(dense, 2, false);
     dense_await_retry(dense);

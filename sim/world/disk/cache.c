@@ -8,6 +8,7 @@
 #include "base/minmax.h"
 #include "base/strings.h"
 #include "sim/world/disk/journal.h"
+#include "sim/world/disk/ranges.h"
 #include "sim/world/disk/unnamed.h"
 #include "sim/world/file_events.h"
 
@@ -82,6 +83,7 @@ void sim_inode_free(struct sim *sim, struct sim_inode *inode)
     }
     stale_free(sim, inode);
     unreadable_free(sim, inode);
+    ranges_free(sim, inode);
     sim_put(sim, inode, sizeof(*inode));
 }
 
@@ -300,10 +302,12 @@ static void stale_grow(struct sim *sim, struct sim_inode *inode, uint64_t size)
 }
 
 /* From the newest write back, since the oldest one has saved what the disk has. */
-void sim_cache_give_up(struct sim *sim, struct sim_store *disk, struct sim_file *file)
+void sim_cache_give_up(struct sim *sim, struct sim_store *disk, struct sim_file *file,
+                       const struct effect *sync)
 {
+    const struct sim_range range = ranges_of(sync);
     struct sim_inode *inode = sim_inode_of(sim, disk, file);
-    uint64_t end = file->size;
+    uint64_t end = MIN(file->size, range.end);
 
     cache_write_back(sim, disk, file);
     stale_grow(sim, inode, file->size);
@@ -314,9 +318,12 @@ void sim_cache_give_up(struct sim *sim, struct sim_store *disk, struct sim_file 
         if (write->truncates && write->offset < end) {
             end = write->offset;
         }
-        for (uint64_t at = write->offset; at < write->offset + write->len && at < end; at++) {
-            inode->stale[at] =
-                file->at[at] ^ (write->overwrites ? write->saved[at - write->offset] : 0);
+        for (uint64_t at = MAX(write->offset, range.from);
+             at < write->offset + write->len && at < end; at++) {
+            if (file->writes.head + i >= ranges_page(file, at).submitted) {
+                inode->stale[at] =
+                    file->at[at] ^ (write->overwrites ? write->saved[at - write->offset] : 0);
+            }
         }
     }
     inode->stale_from = 0;
@@ -425,8 +432,18 @@ void sim_cache_submit(struct sim *sim, struct sim_store *disk, const struct effe
     job->data_only =
         effect->a == SIM_SYNC_DATA && !journal_orders_lengths(disk->cache) &&
         (journal_is_posix(disk->cache) || job->file == NULL || cache_only_overwrites(job->file));
-    if (job->file != NULL && job->err == ERR_OK && !disk->set.lie) {
-        sim_inode_of(sim, disk, job->file)->submitted = job->mark;
+    if (effect->bytes.len > 0) {
+        job->range = ranges_of(effect);
+    }
+    if (job->file == NULL || job->err != ERR_OK || disk->set.lie) {
+        return;
+    }
+    (void)sim_inode_of(sim, disk, job->file);
+    if (job->range.end == 0) {
+        job->file->inode->submitted = job->mark;
+    } else {
+        cache_write_back(sim, disk, job->file); /* one old write must not keep all later ones */
+        ranges_submit(sim, job, journal_is_shared(disk->cache) && effect->a == SIM_SYNC_DATA);
     }
 }
 
@@ -479,7 +496,9 @@ static void cache_write(struct sim *sim, const struct sim_cache *cache, struct s
         sim_file_resize(sim, file, end);
     }
     memcpy(file->at + effect->offset, effect->bytes.at, effect->bytes.len);
-    journal_note_write(cache, file, length, effect->WRITTEN_END != 0 ? effect->WRITTEN_END : end);
+    journal_note_write(
+        cache, file, length,
+        (struct sim_range){effect->offset, effect->WRITTEN_END != 0 ? effect->WRITTEN_END : end});
 }
 
 static void cache_truncate(struct sim *sim, struct sim_file *file, uint64_t size)
@@ -550,7 +569,8 @@ static void cache_set(struct sim *sim, struct sim_store *disk, const struct effe
 
         cache_truncate(sim, file, effect->size);
         if (effect->WRITTEN_END != 0) {
-            journal_note_write(disk->cache, file, length, effect->WRITTEN_END);
+            journal_note_write(disk->cache, file, length,
+                               (struct sim_range){effect->WRITTEN_END - 1, effect->WRITTEN_END});
         } else {
             journal_note_resize(sim, disk, file, length);
         }
@@ -744,6 +764,7 @@ void sim_cache_crash(struct sim *sim, struct sim_process *p, enum sim_crash_kind
 
         sim_inode_of(sim, disk, file)->submitted = 0;
         sim_inode_of(sim, disk, file)->stored = false;
+        ranges_cancel(sim_inode_of(sim, disk, file));
         cache_write_back(sim, disk, file);
         if (kind == SIM_POWER &&
             stale_note_loss(sim, disk, file, file->inode->stale_from, file->inode->stale_end)) {

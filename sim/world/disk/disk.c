@@ -8,6 +8,7 @@
  * device unless sim_disk.separate is set. */
 #include "base/ensure.h"
 #include "base/minmax.h"
+#include "sim/world/disk/ranges.h"
 #include "sim/world/world.h"
 
 #define DISK_ROOM_FIRST    256u
@@ -301,7 +302,7 @@ void sim_store_sync(struct sim *sim, struct sim_process *p, const struct effect 
     } else if (p->disk.set.fail_sync) {
         err = ERR_IO;
         if (p->program != NULL) {
-            sim_cache_give_up(sim, &p->disk, file);
+            sim_cache_give_up(sim, &p->disk, file, effect);
         } else {
             sim_file_give_up(sim, file, file->writes.tail);
         }
@@ -462,10 +463,19 @@ static bool disk_allow_replace(struct sim *sim, struct sim_process *p, const str
     return allowed;
 }
 
-void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind, uint64_t nth)
+void sim_set_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind, uint64_t nth,
+                    uint64_t late_us)
 {
+    sim->processes[process]->disk.glitch_late_us = late_us;
     sim->processes[process]->disk.glitch = kind;
     sim->processes[process]->disk.glitch_nth = nth;
+}
+
+/* Without its delay, the error would take `usual_us`. */
+static void disk_note_glitch(const struct sim *sim, struct sim_store *disk, uint64_t usual_us)
+{
+    disk->glitch_us = MAX(sim->now_us + MAX(usual_us, disk->glitch_late_us), disk->late_end_us);
+    disk->late_end_us = MAX(sim->now_us + disk->glitch_late_us, disk->late_end_us);
 }
 
 bool sim_take_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kind)
@@ -475,13 +485,18 @@ bool sim_take_glitch(struct sim *sim, uint32_t process, enum sim_disk_glitch kin
     if (disk->glitch_nth == 0 || disk->glitch != kind || --disk->glitch_nth > 0) {
         return false;
     }
-    disk->glitch_us = sim->now_us;
+    disk_note_glitch(sim, disk, 0);
     return true;
 }
 
 bool sim_has_glitch(const struct sim *sim, uint32_t process)
 {
     return sim->processes[process]->disk.glitch_nth > 0;
+}
+
+uint64_t sim_glitch_wait_us(const struct sim *sim, uint32_t process)
+{
+    return MAX(sim->processes[process]->disk.late_end_us, sim->now_us) - sim->now_us;
 }
 
 uint64_t sim_glitch_us(const struct sim *sim, uint32_t process)
@@ -501,7 +516,7 @@ static bool disk_glitches(struct sim *sim, struct sim_store *disk, const struct 
     disk->set.eio = disk->set.eio || disk->glitch == SIM_GLITCH_EIO;
     disk->set.full = disk->set.full || disk->glitch == SIM_GLITCH_FULL;
     disk->set.fail_sync = disk->set.fail_sync || disk->glitch == SIM_GLITCH_SYNC;
-    disk->glitch_us = sim->now_us + disk->set.sync_max_us + disk->set.read_us;
+    disk_note_glitch(sim, disk, disk->set.sync_max_us + disk->set.read_us);
     return true;
 }
 
@@ -570,7 +585,9 @@ static void disk_settle(struct sim *sim, struct sim_process *p, struct sim_disk_
         }
         return;
     }
-    if (job->kind == FX_SYNC || job->kind == FX_TRUNCATE) {
+    if (job->range.end != 0) {
+        ranges_save(sim, job);
+    } else if (job->kind == FX_SYNC || job->kind == FX_TRUNCATE) {
         sim_file_settle(sim, job->file, job->mark);
     } else if (job->kind == FX_RENAME || job->kind == FX_REPLACE || job->kind == FX_REMOVE) {
         ENSURE(job->mark <= journal->relinks.tail);

@@ -59,6 +59,13 @@ static void entry_touch(const struct entry *entry, int64_t now_ns)
     }
 }
 
+static bool moves_folder(const struct change *change)
+{
+    return change->from.folder != NULL && change->to.folder != NULL &&
+           change->from.folder != change->to.folder &&
+           (is_folder(change->file) || (change->exchanges && is_folder(change->replaced)));
+}
+
 static void change_record(struct sim *sim, struct sim_store *disk, struct change *change,
                           int64_t now_ns)
 {
@@ -71,10 +78,12 @@ static void change_record(struct sim *sim, struct sim_store *disk, struct change
     inode->status.changed_ns = now_ns;
     entry_touch(&change->from, now_ns);
     entry_touch(&change->to, now_ns);
-    journal_note_change(cache, change->file,
-                        change->write_mark != 0 ||
-                            (is_creation(change) && change->file->inode == inode));
-    journal_note_change(cache, change->replaced, false);
+    if (cache->file_system != SIM_FS_XFS || !change->exchanges || moves_folder(change)) {
+        journal_note_change(cache, change->file,
+                            change->write_mark != 0 ||
+                                (is_creation(change) && change->file->inode == inode));
+        journal_note_change(cache, change->replaced, false);
+    }
     journal_note_change(cache, change->from.folder, true);
     journal_note_change(cache, change->to.folder, true);
     tree_log_note(change);
@@ -294,15 +303,8 @@ static void change_need_earlier(const struct sim_cache *cache, struct ring *chan
     }
 }
 
-/* Folders move in order, because two of them could otherwise end up inside each other. */
-static bool moves_folder(const struct change *change)
-{
-    return change->from.folder != NULL && change->to.folder != NULL &&
-           change->from.folder != change->to.folder &&
-           (is_folder(change->file) || (change->exchanges && is_folder(change->replaced)));
-}
-
-/* Also keep every change that a kept one among the first `count` needs. */
+/* Also keep every change that a kept one among the first `count` needs. Folders move in order,
+ * because two of them could otherwise end up inside each other. */
 static void changes_complete(const struct sim_cache *cache, struct ring *changes, uint64_t count)
 {
     bool folder_moved = false;

@@ -32,10 +32,12 @@ void journal_note_change(const struct sim_cache *cache, struct sim_file *file, b
 }
 
 void journal_note_write(const struct sim_cache *cache, struct sim_file *file, uint64_t length,
-                        uint64_t end)
+                        struct sim_range written)
 {
+    const uint64_t end = written.end;
     struct sim_write *write = newest_write(file);
 
+    write->written = written;
     if (!journal_orders_lengths(cache)) {
         return;
     }
@@ -44,7 +46,8 @@ void journal_note_write(const struct sim_cache *cache, struct sim_file *file, ui
     write->allocated = allocated_bytes(file, length);
     write->allocates = end > write->allocated;
     if (write->allocates) {
-        journal_note_change(cache, file, true);
+        file->inode->sync_serial = cache->serial;
+        file->inode->allocation_serial = cache->serial;
     }
     if (end > file->inode->written_end) {
         file->inode->written_end = end;
@@ -95,7 +98,8 @@ uint64_t journal_reach(const struct sim_cache *cache, const struct sim_file *fil
     if (!journal_is_shared(cache) || file == NULL || file->inode == NULL) {
         return cache->serial;
     }
-    return data_only ? file->inode->data_serial : file->inode->sync_serial;
+    return data_only ? MAX(file->inode->data_serial, file->inode->allocation_serial)
+                     : file->inode->sync_serial;
 }
 
 /* On Btrfs, an fsync that was under way may have logged the writes without the earlier changes. */

@@ -22,9 +22,9 @@ static inline bool journal_orders_lengths(const struct sim_cache *cache)
 
 /* The latest change concerns this file or folder, which may be NULL. */
 void journal_note_change(const struct sim_cache *cache, struct sim_file *file, bool of_data);
-/* The newest write of the file ends at `end`. Before it, the file had `length` bytes. */
+/* The newest write of the file covers `written`. Before it, the file had `length` bytes. */
 void journal_note_write(const struct sim_cache *cache, struct sim_file *file, uint64_t length,
-                        uint64_t end);
+                        struct sim_range written);
 /* The same for a write that has only set the length. */
 void journal_note_resize(struct sim *sim, struct sim_store *disk, struct sim_file *file,
                          uint64_t length);

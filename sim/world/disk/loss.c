@@ -14,6 +14,7 @@
 #include "base/ensure.h"
 #include "base/minmax.h"
 #include "sim/world/disk/journal.h"
+#include "sim/world/disk/ranges.h"
 
 #define LOSS_HEAD 32u
 
@@ -25,10 +26,12 @@ struct loss_redo {
     uint8_t *bytes;  /* of an append */
     uint64_t length; /* of a program's file after it */
     int64_t modified_ns;
-    uint64_t kept;          /* the part of `len` that has survived */
+    uint64_t kept; /* the part of `len` that has survived */
+    bool leaves_hole;
     bool committed, undone; /* what the journal has decided about its length */
     uint64_t allocated;     /* as in struct sim_write */
     uint64_t unallocated;   /* so many of its last bytes have lost their place on the disk */
+    uint64_t sequence, saved_length; /* its number in file->writes; as in struct sim_write */
 };
 
 void sim_want_losses(struct sim *sim, struct sim_losses losses)
@@ -196,16 +199,22 @@ static void loss_redo(struct sim *sim, const struct sim_process *p, struct sim_f
 }
 
 /* Do the part of the nth of `count` writes again that reached the disk. Each sector was last
- * written back after a number of writes that depends on `draw`. */
+ * written back after a number of writes that depends on `draw`, or by a sync of its range. With
+ * `count` 0, only the latter has happened. */
 static void loss_redo_sectors(struct sim *sim, struct sim_file *file, struct loss_redo *redo,
                               uint64_t draw, uint64_t nth, uint64_t count)
 {
+    /* A sync of a range often takes whole further pages along. */
+    const uint64_t unit =
+        file->inode->pages != NULL && hash_u64(draw, 0) % 2 == 0 ? SIM_PAGE_BYTES : DISK_SECTOR;
+
     for (uint64_t from = 0; from < redo->len;) {
-        uint64_t sector = (redo->offset + from) / DISK_SECTOR;
-        uint64_t end = (sector + 1) * DISK_SECTOR - redo->offset;
+        uint64_t sector = (redo->offset + from) / unit;
+        uint64_t end = (sector + 1) * unit - redo->offset;
 
         end = MIN(end, redo->len);
-        if (nth < hash_u64(sector, draw) % (count + 1)) {
+        if (nth < hash_u64(sector, draw) % (count + 1) ||
+            redo->sequence < ranges_page(file, redo->offset + from).saved) {
             loss_write(sim, file, redo, from, end);
         }
         from = end;
@@ -246,6 +255,19 @@ static uint64_t loss_early_length(uint64_t length, const struct loss_redo *redos
     return length;
 }
 
+/* XFS fills the last page with zeros for a write beyond the end, and may write back only that page.
+ * Source: Linux, xfs_file_write_checks. */
+static bool loss_has_early_length(const struct sim_cache *cache, const struct loss_redo *redos,
+                                  uint64_t count)
+{
+    bool has_hole = false;
+
+    for (uint64_t i = 0; i < count; i++) {
+        has_hole = has_hole || redos[i].leaves_hole;
+    }
+    return cache->file_system == SIM_FS_EXT4 || (cache->file_system == SIM_FS_XFS && has_hole);
+}
+
 /* Sets `unallocated`. Returns true if the journal has lost a length or blocks of the file. */
 static bool loss_unallocate(struct loss_redo *redos, uint64_t count)
 {
@@ -262,13 +284,40 @@ static bool loss_unallocate(struct loss_redo *redos, uint64_t count)
     return capacity != UINT64_MAX;
 }
 
-/* The number of writes up to the last length that the journal has kept. */
+/* The number of writes up to the last length that the journal has kept, or the last sync of a
+ * range. */
 static uint64_t loss_count_committed(const struct loss_redo *redos, uint64_t count)
 {
-    while (count > 0 && !redos[count - 1].committed) {
+    while (count > 0 && !redos[count - 1].committed && redos[count - 1].saved_length == 0) {
         count--;
     }
     return count;
+}
+
+/* A sync of a range also saves the truncations before it. Returns true if there was one. */
+static bool loss_commit_ranges(struct loss_redo *redos, uint64_t count)
+{
+    bool synced = false;
+
+    for (uint64_t i = count; i-- > 0;) {
+        synced = synced || redos[i].saved_length > 0;
+        redos[i].committed = redos[i].committed || (synced && redos[i].truncates);
+    }
+    return synced;
+}
+
+/* The length that those syncs have saved, as far as no later one of the writes has cut it. */
+static uint64_t loss_saved_length(const struct loss_redo *redos, uint64_t count)
+{
+    uint64_t length = 0;
+
+    for (uint64_t i = 0; i < count; i++) {
+        if (redos[i].truncates || redos[i].len == 0) {
+            length = MIN(length, redos[i].length);
+        }
+        length = MAX(length, redos[i].saved_length);
+    }
+    return length;
 }
 
 /* The same as loss_redo_sectors for all writes to a file of a program. Nothing survives a lost
@@ -282,8 +331,9 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
     uint64_t length = MAX(file->durable_length, file->size);
     uint64_t uncut = 0; /* the first write after the last new length that is kept */
     uint64_t done = 0;
+    const bool has_ranges = loss_commit_ranges(redos, count);
     const uint64_t reached = keep || tear ? count : loss_count_committed(redos, count);
-    const bool only_length = tear && p->disk.cache->file_system == SIM_FS_EXT4 &&
+    const bool only_length = tear && loss_has_early_length(p->disk.cache, redos, count) &&
                              sim_draw_more(draw, DRAW_TEAR_HOW) % 4 == 0;
     const bool shortened = loss_unallocate(redos, count);
 
@@ -301,18 +351,21 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
             sim_file_resize(sim, file, MIN(file->size, redo->offset));
         } else if (keep) {
             loss_write(sim, file, redo, 0, redo->len);
-        } else if (tear && !only_length) {
-            loss_redo_sectors(sim, file, redo, draw, done, count);
+        } else {
+            loss_redo_sectors(sim, file, redo, draw, done, tear && !only_length ? count : 0);
         }
     }
-    if (done < count || shortened || (tear && sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0)) {
+    if (done < count || shortened || (has_ranges && !keep && !tear) ||
+        (tear && sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0)) {
         if (journal_is_posix(p->disk.cache) || p->disk.cache->rules.any_torn_length) {
-            file->length = uncut > 0 ? 0 : file->durable_length;
+            file->length =
+                MAX(uncut > 0 ? 0 : file->durable_length, loss_saved_length(redos, done));
         } else {
             file->length = only_length
                                ? loss_early_length(length, redos + uncut, done - uncut,
                                                    sim_draw_more(draw, DRAW_TEAR_AT))
                                : loss_least_length(file, length, redos + uncut, done - uncut);
+            file->length = MAX(file->length, loss_saved_length(redos, done));
             sim_file_resize(sim, file, MIN(file->size, file->length));
         }
         sim_cache_revert(file, done < count ? redos[done].modified_ns : redos[0].modified_ns);
@@ -380,7 +433,11 @@ static void loss_power_file(struct sim *sim, const struct sim_process *p, struct
                                    .modified_ns = write->modified_ns,
                                    .committed = write->resizes && !write->undone,
                                    .undone = write->undone,
-                                   .allocated = write->allocated};
+                                   .leaves_hole = write->written.from > write->offset &&
+                                                  !write->overwrites && write->len > 0,
+                                   .allocated = write->allocated,
+                                   .sequence = file->writes.head + i - 1,
+                                   .saved_length = write->saved_length};
         if (!write->truncates && write->len > 0) {
             redo->bytes = sim_get(sim, write->len);
             memcpy(redo->bytes, file->at + write->offset, write->len);
@@ -395,6 +452,9 @@ static void loss_power_file(struct sim *sim, const struct sim_process *p, struct
             loss_redo(sim, p, file, &redos[i]);
         }
         sim_put(sim, redos[i].bytes, redos[i].len);
+    }
+    if (file->inode != NULL) { /* the numbers of the undone writes are used again */
+        ranges_free(sim, file->inode);
     }
     loss_report(sim, p, file, redos, count);
     sim_put(sim, redos, count * sizeof(*redos));
