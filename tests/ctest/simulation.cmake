@@ -114,7 +114,7 @@ terrarium_test(mutants.explore libraries 30 COMMAND tests/wide/explore.sh build/
 # --- unmodified programs ---
 # A release repeats these with the simulator under ASan and UBSan, where they take about four times as long.
 set(sanitized_programs kernel disk network processes machine exits hangs inside findings groups titles outputs features twins actions
-    systems maelstrom starts templates roots)
+    systems maelstrom starts templates roots first_start)
 set(sanitized ${quick} tests/support/no_reports.sh ${python} -B)
 function(programs_test name group seconds file)
   cmake_parse_arguments(PARSE_ARGV 4 arg "LONG" "" "NEEDS")
@@ -187,6 +187,7 @@ programs_test(actions.zookeeper simulation 10 actions.py zookeeper NEEDS build.r
 programs_test(actions.upgrades programs 400 actions.py zookeeper from_apache LONG NEEDS build.release.${previous})
 programs_test(templates simulation 25 templates.py)
 programs_test(roots simulation 6 roots.py)
+programs_test(first_start simulation 10 first_start.py)
 programs_test(compose simulation 15 compose.py conversion refusals interruption colleague templates entrypoints)
 programs_test(compose.keys simulation 10 compose_keys.py rewritten refused aimed http_template)
 programs_test(compose.containers simulation 6 compose_containers.py volumes large_folders jobs dotnet)
@@ -217,6 +218,7 @@ programs_test(untested.long programs 200 untested.py LONG)
 programs_test(shrinking simulation 8 shrinking.py episodes renamed_nodes blamed_server endless_outage failed_start checker
               killed exact_programs)
 programs_test(shrinking.interrupt programs 15 shrinking.py interrupted)
+programs_test(shrinking.slow_world programs 20 shrinking.py slow_world)
 program_test(cli.closing simulation 3 - COMMAND ${python} tests/cli/closing.py ${program})
 programs_test(regressions.fixed programs 60 regressions.py fixed_program)
 list(FIND release_names 0.5 first_with_programs)
