@@ -178,18 +178,43 @@ def real_compose():
     run_awkward_values()
 
 
+REDIS_COMPOSE = '''
+services:
+  redis: {image: 'redis:7', command: redis-server --protected-mode no --appendonly yes, volumes: ['data:/data']}
+volumes: {data: {}}
+'''
+REDIS_CLIENT = r'''
+import socket
+import driver
+
+def call(host, request, timeout):
+    with socket.create_connection((host, 6379), timeout) as connection:
+        replies = connection.makefile()
+        if request['type'] == 'add':
+            connection.sendall(b'SADD numbers %d\r\n' % request['element'])
+            if not replies.readline().startswith(':'):
+                raise OSError('no acknowledgement')
+            return {'type': 'add_ok'}
+        connection.sendall(b'SMEMBERS numbers\r\n')
+        lines = [replies.readline() for _ in range(2 * int(replies.readline()[1:]))]
+        if not all(line.endswith('\n') for line in lines):
+            raise OSError('an incomplete reply')
+        return {'type': 'read_ok', 'value': [int(line) for line in lines[1::2]]}
+
+driver.run(call)
+'''
+
+
 @in_folder
-def tutorial():
-    """The steps of docs/how-to/test-your-containers.md, with Debian's Redis in place of the published image."""
+def lost_write():
+    """A client program finds a lost write in Redis, which another user and another machine replay exactly."""
     use_real_compose()
-    page = Path(ROOT, 'docs/how-to/test-your-containers.md').read_text()
-    [compose], [client] = (re.findall(f'(?s)```{kind}\n(.*?)```', page) for kind in ('yaml', 'python'))
-    Path('compose.yaml').write_text(compose)
+    Path('compose.yaml').write_text(REDIS_COMPOSE)
     layer = Layer().programs('redis-check-rdb').link('/bin/redis-server', 'redis-check-rdb').folder('/data')
     build('docker-archive:redis.tar', [layer], '--config.workingdir=/data', '--config.volume=/data')
     new('mydb', '--service', 'set', '--image', 'redis:7=docker-archive:redis.tar', file='compose.yaml')
     expect_text('the unchanged client', make('mydb', 'smoke', code=2), 'rewrite the function `call`')
-    Path('mydb/client.py').write_text(client)
+    Path('mydb/client.py').write_text(REDIS_CLIENT)
 
     output = make('mydb', 'test', 'FAULTS=--profile crash --omit tear', code=2)
     expect_text('the lost write', output, '(?s)violates linearizable.*power loss of redis')
@@ -205,7 +230,7 @@ def tutorial():
     Path('replay').write_text(f'cd mydb; {shlex.quote(PROGRAM)} sim run found --programs mydb.programs --quiet')
     expect_text('the replay on another machine', execute(HERE / 'other_machine', 'replay'),
                 f'VIOLATED seed .* fingerprint {own[0]}')
-    Path('compose.yaml').write_text(compose.replace('--appendonly yes', '--appendonly yes --appendfsync always'))
+    Path('compose.yaml').write_text(REDIS_COMPOSE.replace(' yes', ' yes --appendfsync always'))
     output = make('mydb', 'update', 'replay')
     expect_text('the fix', output, 'would have failed before')
 
@@ -256,4 +281,4 @@ def own_image():
     expect_text('a power loss', make('own', 'smoke'), 'smoke.scn holds')
 
 
-main([conversion, refusals, interruption, colleague, templates, entrypoints, real_compose, tutorial, own_image])
+main([conversion, refusals, interruption, colleague, templates, entrypoints, real_compose, lost_write, own_image])

@@ -36,10 +36,22 @@ class Layer:
         """Adds each program as /bin/NAME, with its libraries."""
         for name in names:
             file = shutil.which(name, path='/usr/bin:/bin:/usr/sbin')
-            self.add(f'/bin/{Path(name).name}', Path(file).read_bytes())
-            for library in re.findall(r'(/\S+) \(0x', execute('ldd', file, code=(0, 1))):
-                self.add(library, Path(library).read_bytes())
+            self.add(f'/bin/{Path(name).name}', Path(file).read_bytes()).libraries(file)
         return self
+
+    def libraries(self, *files):
+        for library in set(re.findall(r'(/\S+) \(0x', execute('ldd', *files, code=(0, 1)))):
+            self.add(library, Path(library).read_bytes())
+        return self
+
+    def files(self, *paths):
+        """Adds files of this machine in their own places. They keep their times, on which .pyc files depend."""
+        files = [path for path in map(Path, paths) if path.is_file()]
+        for file in files:
+            self.add(file, file.read_bytes())
+            self.members[file.relative_to('/')][0].mtime = int(file.stat().st_mtime)
+        binaries = [file for file in files if self.members[file.relative_to('/')][1].startswith(b'\x7fELF')]
+        return self.libraries(*binaries) if binaries else self
 
     def busybox(self):
         self.programs('busybox')
