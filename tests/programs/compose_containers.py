@@ -96,9 +96,18 @@ def jobs():
 
 
 @in_folder
+def unused():
+    convert({'queue': shell('busybox httpd -f'), 'broken': shell(':')}, app=Layer())
+    Path('p/test.scn').write_text('cluster programs names=queue,broken\nrun 1s\n')
+    output = sim('run', 'p/test.scn', '--programs', 'p/p.programs', '--strict', code=2)
+    expect_text('a server that listens', output, 'queue never sent .*extend the workload.*--without')
+    expect_text('another one', output, 'broken never sent .*check its command')
+
+
+@in_folder
 def dotnet():
     convert({'web': shell(':', environment={'DOTNET_RUNNING_IN_CONTAINER': 'true'}), 'db': shell(':')}, app=Layer())
     expect('the entries', [entries('p').get(f'{host}.clock-reads') for host in ('web', 'db')], ['slow', None])
 
 
-main([volumes, large_folders, jobs, dotnet])
+main([volumes, large_folders, jobs, unused, dotnet])

@@ -166,6 +166,17 @@ uint32_t jobs_part_of(const struct run *run, uint32_t process)
     return (uint32_t)hash_bytes(span_text(run_process_name(run, process)), 0) | 1u << 31;
 }
 
+/* An application often has a server, such as a queue, that only some of its requests need. */
+static const char *find_advice(const struct run *run, uint32_t process)
+{
+    if (exits_of(run)->lives[process].has_listened && !run->processes[process].exited &&
+        !never_starts(run, process) && !guest_set_has(&jobs_of(run)->asked, process)) {
+        return "it listens, so extend the workload to use it, or leave it out (--without, for a "
+               "Compose file)";
+    }
+    return "check its command, or use `sim run --trace messages` to see its output";
+}
+
 bool jobs_review(struct run *run, const struct scn_line *line, uint32_t process)
 {
     const char *omission = sim_is_program(run->sim, process) ? find_omission(run, process) : NULL;
@@ -176,10 +187,8 @@ bool jobs_review(struct run *run, const struct scn_line *line, uint32_t process)
         return false;
     }
     text_init(&why, buffer, sizeof(buffer));
-    text_format(&why,
-                "the program of %s never %s; check its command, or use `sim run --trace messages` "
-                "to see its output",
-                run_process_name(run, process), omission);
+    text_format(&why, "the program of %s never %s; %s", run_process_name(run, process), omission,
+                find_advice(run, process));
     run_noop_part(run, line, jobs_part_of(run, process), "program-idle", buffer);
     return true;
 }
