@@ -1,4 +1,4 @@
-/* spinning.c - threads that wait on PAUSE. usage: spinning MODE (starts.py has the modes) */
+/* spinning.c - threads that wait in a loop. usage: spinning MODE (starts.py has the modes) */
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -33,6 +33,8 @@ static void *idle(void *unused)
 
 static void await_answer(void)
 {
+    while (state != 2 && strcmp(mode, "bare") == 0) { /* without PAUSE, as in MongoDB's recovery */
+    }
     while (state != 2) {
         __builtin_ia32_pause();
     }
@@ -82,7 +84,7 @@ int main(int argc, char **argv)
 
     mode = argv[argc - 1];
     pthread_create(&thread, NULL, idle, NULL);
-    if (strcmp(mode, "turns") == 0) {
+    if (strcmp(mode, "turns") == 0 || strcmp(mode, "bare") == 0) {
         take_turns();
     } else if (strcmp(mode, "counting") == 0) {
         __asm__ volatile("1: incq %0; pause; jmp 1b" : "+m"(rounds));

@@ -47,8 +47,9 @@ input()''')
 
 def spinning():
     execute('cc', '-O1', '-pthread', '-o', 'spinning', HERE / 'spinning.c')
-    runs = {objects(run('./spinning turns', '--seed', 1, '--strict', '--json'))[0]['fingerprint'] for _ in range(2)}
-    expect('the number of fingerprints', len(runs), 1)
+    for mode in 'turns', 'bare':
+        runs = [objects(run(f'./spinning {mode}', '--seed', 1, '--strict', '--json'))[0] for _ in range(2)]
+        expect(f'the fingerprint with {mode}', runs[1]['fingerprint'], runs[0]['fingerprint'])
     impatient = {**os.environ, 'TERRARIUM_BUSY_SECONDS': '1'}
     for mode, text in ('alone', 'no other thread can'), ('ticking', 'keeps spinning'), ('counting', 'no system call'):
         expect_text(mode, run(f'./spinning {mode}', code=2, env=impatient), f'has a busy loop: .*{text}')

@@ -3,7 +3,6 @@
 
 usage: threads.py PROGRAM [CHECK...]
 """
-import os
 import re
 from pathlib import Path
 
@@ -88,8 +87,8 @@ def loops():
         sim('twice', 'test.scn', '--seed', '1', '--program', f'node=./turns {how}')
     run(DONE, script('import os, threading\nthreading.Timer(0.002, os.mkdir, ["/tmp/a"]).start()\n'
                      'while not os.path.exists("/tmp/a"):\n    pass\nprint("done")'))
-    run(DONE, './turns mutex', cluster='nodes=1 lock-switches=off', code=2,
-        env={**os.environ, 'TERRARIUM_BUSY_SECONDS': '1'})
+    run(DONE, './turns mutex', cluster='nodes=1 lock-switches=off')  # the tracer finds this loop by itself
+    sim('twice', 'test.scn', '--seed', '1', '--program', 'node=./turns mutex')
 
 
 def own_preload():

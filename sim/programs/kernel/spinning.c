@@ -1,4 +1,4 @@
-/* spinning.c - tells a thread that waits on PAUSE for another one from an endless loop. */
+/* spinning.c - tells a thread that waits for another one from an endless loop. */
 #include "sim/programs/kernel/kernel_in.h"
 
 #define ROUNDS_PER_SECOND 1000u /* of a thread that polls (schedule.c) */
@@ -61,10 +61,10 @@ void spinning_continue(struct thread *thread)
     }
     thread->spin_rounds++;
     if (!has_thread(kernel, may_act)) {
-        (void)kernel_fail(kernel, "has a busy loop: a thread spins on PAUSE, and no other thread "
+        (void)kernel_fail(kernel, "has a busy loop: a thread spins, and no other thread "
                                   "can end that wait; --stacks shows where");
     } else if (thread->spin_rounds >= tracer_busy_seconds() * ROUNDS_PER_SECOND) {
-        (void)kernel_fail(kernel, "has a busy loop: a thread keeps spinning on PAUSE, although the "
+        (void)kernel_fail(kernel, "has a busy loop: a thread keeps spinning, although the "
                                   "others have run; sleep or yield in that loop, or raise "
                                   "TERRARIUM_BUSY_SECONDS");
     } else if (thread->spin_rounds == ROUNDS_PER_SECOND) {

@@ -1,9 +1,11 @@
-/* spin.c - recognises a thread that spins on PAUSE until another thread has run.
+/* spin.c - recognises a thread that spins until another thread has run.
  *
  * Real time decides when the tracer looks, so the result must not depend on that. The thread is
  * single-stepped, and it spins only if all its registers repeat at every instruction of a loop. It
  * is then in the same state after any number of rounds. A counter in memory shows in the parity
- * flag, which never repeats three times in a row within 256 increments. */
+ * flag, which never repeats three times in a row within 256 increments.
+ *
+ * A loop without PAUSE counts only after a long run, so that ordinary computations cost little. */
 #define _GNU_SOURCE
 #include "sim/programs/tracer/tracer_in.h"
 
@@ -97,13 +99,18 @@ static bool walk_repeats_loop(struct walk *walk)
 }
 
 /* The number of instructions of the loop; 0 if there is none. */
-static uint32_t walk_find_loop(struct walk *walk, uint32_t most)
+static uint32_t walk_find_loop(struct walk *walk, bool thoroughly)
 {
-    while (walk->count < (walk->has_paused ? ROUNDS * most : most) && walk_record(walk) &&
+    const uint32_t most = thoroughly ? LOOP_STEPS_MAX : GLANCE_STEPS;
+    bool may_spin = false;
+
+    while (walk->count < (may_spin ? ROUNDS * most : most) && walk_record(walk) &&
            walk_step(walk)) {
         const uint32_t len = walk->count / ROUNDS;
+        const bool is_back = walk->count > 1 && walk->states[walk->count - 1] == walk->states[0];
 
-        if (walk->has_paused && walk->count % ROUNDS == 0 &&
+        may_spin |= walk->has_paused || (thoroughly && is_back);
+        if (may_spin && walk->count % ROUNDS == 0 &&
             memcmp(walk->states, walk->states + len, (walk->count - len) * sizeof(uint64_t)) == 0) {
             return len;
         }
@@ -111,14 +118,20 @@ static uint32_t walk_find_loop(struct walk *walk, uint32_t most)
     return 0;
 }
 
-/* Of several PAUSEs in a loop, it is always the same one, wherever the walk has begun. */
-static bool walk_to_pause(struct walk *walk, uint32_t len)
+static bool walk_may_stop_at(const struct walk *walk, uint32_t step)
+{
+    return walk->pauses[step] || !walk->has_paused;
+}
+
+/* The thread always stops at the same instruction of the loop, wherever the walk has begun. */
+static bool walk_to_stop(struct walk *walk, uint32_t len)
 {
     uint32_t best = 0;
 
     for (uint32_t i = 1; i < len; i++) {
-        if (walk->pauses[i] && (!walk->pauses[best] || memcmp(walk->states + i, walk->states + best,
-                                                              len * sizeof(uint64_t)) < 0)) {
+        if (walk_may_stop_at(walk, i) &&
+            (!walk_may_stop_at(walk, best) ||
+             memcmp(walk->states + i, walk->states + best, len * sizeof(uint64_t)) < 0)) {
             best = i;
         }
     }
@@ -146,9 +159,9 @@ int spin_examine(struct tracee *tracee, bool thoroughly)
     if (tracee->spins) {
         spins = walk_repeats_loop(&walk);
     } else {
-        const uint32_t len = walk_find_loop(&walk, thoroughly ? LOOP_STEPS_MAX : GLANCE_STEPS);
+        const uint32_t len = walk_find_loop(&walk, thoroughly);
 
-        spins = len > 0 && walk_to_pause(&walk, len);
+        spins = len > 0 && walk_to_stop(&walk, len);
     }
     (void)ptrace(PTRACE_SETSIGMASK, tracee->tid, sizeof(mask), &signals.blocked);
     return spins ? SPIN_STATUS : walk.status;
