@@ -69,7 +69,8 @@ def list_files(name: str, cluster: Cluster, starters: Path) -> dict[str, str]:
     files = {file: adapt_scenario((scenarios / file).read_text(encoding='utf-8'), cluster)
              for file in ('search.scn', 'smoke.scn')}
     files['Makefile'] = (starter('Makefile') + own('images.mk')).replace('lease.programs', f'{name}.programs')
-    if cluster.workload in ('tests', HTTP):
+    # The templates of a database's own developers must meet that fault.
+    if cluster.workload == HTTP or (cluster.workload == 'tests' and cluster.front and cluster.front.has_stores):
         files['Makefile'] = files['Makefile'].replace(ALL_FAULTS, APPLICATION_FAULTS)
     files['.gitignore'] = '/images\n' + starter('.gitignore')
     files[WORKFLOW] = starter(WORKFLOW).replace(' make python3', ' make python3 curl skopeo umoci').replace(

@@ -19,6 +19,7 @@ class Front:
     port: int
     path: str
     is_own: bool  # the Compose file builds it, or a service on which it depends
+    has_stores: bool  # it depends on a service that the Compose file does not build
 
 
 def list_ports(service: Json) -> list[int]:
@@ -63,4 +64,5 @@ def find_front(services: dict[str, Json], candidates: list[str]) -> Front | None
     best = max(ports, key=lambda name: rank(services, name))
     replicas = [name for name in ports if ports[name] == ports[best] and
                 all(services[name].get(key) == services[best].get(key) for key in ('image', 'build'))]
-    return Front(replicas, ports[best], find_path(services[best], ports[best]), is_own(services, best))
+    has_stores = any('build' not in services[other] and other not in replicas for other in list_needed(services, best))
+    return Front(replicas, ports[best], find_path(services[best], ports[best]), is_own(services, best), has_stores)

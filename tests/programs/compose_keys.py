@@ -104,6 +104,13 @@ def aimed():
             expect_text(name, Path(f'p{number}', name).read_text(), '(?m)^first-start once$')
         expect_text('the faults', Path(f'p{number}/Makefile').read_text(),
                     '(?m)^FAULTS .= --profile all' + (' --omit fail-fsync$' if 'port' in expected else '$'))
+    templates = Layer().busybox().add('/opt/antithesis/test/v1/main/parallel_driver_a', '#!/bin/sh\n')
+    tests = {'tester': service(image='tests')}
+    images.append('--image=tests=' + build('oci-archive:tests.tar', [templates], '--config.cmd=idle'))
+    for name, services in ('shop', shop), ('database', {'db': service(5432), 'web': service(8080, **own)}):
+        write_compose({**services, **tests})
+        expect_text('the workload', new(name, *images), 'The test templates of the images')
+        expect(f'fail-fsync in the {name}', 'fail-fsync' in Path(name, 'Makefile').read_text(), name == 'shop')
 
 
 @in_folder
