@@ -113,6 +113,9 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
     if (slot->learned.failover_ms > result->learned.failover_ms) {
         result->learned.failover_ms = slot->learned.failover_ms;
     }
+    if (slot->learned.restart_calls > result->learned.restart_calls) {
+        result->learned.restart_calls = slot->learned.restart_calls;
+    }
     for (uint32_t i = 0; i < slot->learned.kind_count; i++) {
         join_kind(&result->learned, &slot->learned.kinds[i]);
     }

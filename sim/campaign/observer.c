@@ -8,6 +8,7 @@
 #include "sim/runner/byzantine/runner_decisions.h"
 #include "sim/runner/file_calls.h"
 #include "sim/support/protocol_traits.h"
+#include "sim/world/program.h"
 
 #define BURST_GAP_MS 1u /* events with at most this gap count as one burst */
 
@@ -62,6 +63,13 @@ static bool has_reached(const struct observer *observer, uint64_t time_ms)
     return sim_now(observer->run->sim) >= guest_origin_us(observer->run) + 1000 * time_ms;
 }
 
+static uint64_t loading_calls(const struct observer *observer)
+{
+    const struct sim_program *program = sim_get_program(observer->run->sim, observer->victim);
+
+    return program == NULL ? 0 : program->loading_calls;
+}
+
 /* Of several phases of one kind, the first in which an event occurs gives its times. */
 static void end_phase(struct observer *observer)
 {
@@ -72,6 +80,11 @@ static void end_phase(struct observer *observer)
         *kept = kept->count == 0 ? observer->seen[i / ACTORS][i % ACTORS] : *kept;
     }
     memset(observer->seen, 0, sizeof(observer->seen));
+    if (observer->phase == PHASE_RESTART) {
+        const uint64_t calls = loading_calls(observer) - observer->calls_at_outage;
+
+        observer->learned->restart_calls = MAX(calls, observer->learned->restart_calls);
+    }
 }
 
 /* Another server may exit because of the outage, which does not begin a new phase. */
@@ -91,6 +104,9 @@ static void follow_phase(struct observer *observer, uint32_t server, bool out)
     observer->victim = server;
     observer->victim_was_down = (observer->down >> server & 1) != 0;
     observer->failed_over = false;
+    if (out) {
+        observer->calls_at_outage = loading_calls(observer);
+    }
 }
 
 /* The longest time without a new decision shows how long the servers wait for a proposer. */

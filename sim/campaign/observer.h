@@ -38,6 +38,7 @@ struct observer {
     enum event_phase phase;
     uint64_t phase_us, events;
     uint32_t victim;
+    uint64_t calls_at_outage; /* its sim_program.loading_calls */
     bool victim_was_down, failed_over;
     bool by_decisions; /* a failover ends with a decision instead of a write */
     uint64_t decided_keys, decided_us;

@@ -51,6 +51,7 @@ struct sim_program {
     void (*close)(struct sim_program *program); /* after the last `end`; may be NULL */
     uint64_t resumed_us;                        /* the world sets it; 0: never */
     const struct sim_refusals *refusals;        /* may be NULL */
+    uint64_t loading_calls; /* of the kinds that load code, in all incarnations */
     /* How many more connections from that port of another host fit into the listener's backlog. */
     int64_t (*backlog_room)(struct sim_program *program, uint16_t port, uint16_t peer_port);
 };

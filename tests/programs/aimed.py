@@ -137,6 +137,20 @@ def walk():
     check(len(majorities) == 3 and 'await trickled' in text and not re.search(r'\b(cut|isolate)\b', text), text)
 
 
+def costly_starts():
+    """Only the reads of a host's file differ, which take no simulated time."""
+    def lines(reads, seed):
+        server = f"sh -c 'dd if=/dev/zero of=/dev/null count={reads} status=none; exec ./store {{id}} {{data}}'"
+        return sim('fuzz', 'base.scn', '--program', f'node={server}', *client, '--profile', 'crash', '--print',
+                   '--seeds', seed).splitlines()[1:]
+
+    client = store()[2:]
+    Path('base.scn').write_text('cluster programs nodes=1 service=kv\n')
+    expect('a few more calls', lines(30, 2), lines(1, 2))
+    check(len(lines(2000, 2)) < len(lines(1, 2)) / 2, 'a mixed world must be much shorter')
+    expect('an aimed world', lines(2000, 4), lines(1, 4))
+
+
 def large_values():
     client = script('import sys\nprint(input(), file=sys.stderr)\nsys.stdin.read()')
     for option, code in ('bytes=2000', UNDECIDED), ('', 1):
@@ -175,5 +189,5 @@ def flood():
                                    '--seeds', 2), 'a calibration run was stopped after 100000 events')
 
 
-main([file_events, pairs, even_coverage, stack_traces, lines_come_last, trickle, own_workload, walk, large_values,
-      cached_calibration, flood, after_errors])
+main([file_events, pairs, even_coverage, stack_traces, lines_come_last, trickle, own_workload, walk, costly_starts,
+      large_values, cached_calibration, flood, after_errors])

@@ -109,6 +109,13 @@ bool incidental_spend(struct thread *thread)
     return true;
 }
 
+/* Unlike the calls that search for a file or print, these hardly depend on the host. */
+static bool loads_code(const struct thread *thread)
+{
+    return thread->call.number == SYS_read || thread->call.number == SYS_pread64 ||
+           thread->call.number == SYS_mprotect;
+}
+
 bool incidental_call(struct thread *thread)
 {
     if (blocks_is_at_one(thread)) { /* it does not end a row of such calls */
@@ -119,5 +126,6 @@ bool incidental_call(struct thread *thread)
         thread->incidental_count = 0;
         return false;
     }
+    thread->kernel->program.loading_calls += loads_code(thread) ? 1 : 0;
     return incidental_spend(thread);
 }

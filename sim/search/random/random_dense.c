@@ -30,6 +30,9 @@
  * elections and restarts. */
 #define WORLD_COST 1200u
 #define IDLE_COST  25u
+/* A native server loads its code with about 100 calls, and a JVM with 500 to several thousand. */
+#define COSTLY_START_CALLS 400u
+#define START_WEIGHT_MAX   4u
 
 #define KINDS_CALM   (KINDS_CRASH | BIT(PAUSE) | BIT(CUT) | BIT(BREAK) | KINDS_DISK)
 #define KINDS_OUTAGE (BIT(CRASH) | BIT(POWER) | BIT(CUT))
@@ -88,6 +91,18 @@ static uint64_t measured_ms(const struct world *world)
     return world->ask->calibration == NULL ? 0 : world->ask->calibration->failover_ms;
 }
 
+/* Mixed worlds and walks mostly restart servers. If that is costly, they are so many times shorter,
+ * and a search reaches its aimed worlds in time. The steps are coarse, so that a few calls more on
+ * another host do not change the worlds. */
+static uint64_t start_weight(const struct world *world)
+{
+    const struct calibration *calibration = world->ask->calibration;
+    const uint64_t weight =
+        1 + (calibration == NULL ? 0 : calibration->restart_calls / COSTLY_START_CALLS);
+
+    return MIN(weight, START_WEIGHT_MAX);
+}
+
 static bool has_run_line(const struct world *world)
 {
     return world->ask->base != NULL && world->ask->base->run != NULL;
@@ -130,7 +145,7 @@ static struct plan plan_of(struct world *world)
     }
     plan.length_ms = plan.failover_ms * WORLD_COST / (plan.operations + IDLE_COST);
     plan.length_ms /= random_has_transactions(world) ? TXN_COST : 1;
-    plan.length_ms = MIN(plan.length_ms, LENGTH_MAX_MS);
+    plan.length_ms = MIN(plan.length_ms, LENGTH_MAX_MS) / start_weight(world);
     if (random_has_tests(world->ask) && plan.length_ms > LENGTH_TESTS_MS) {
         plan.length_ms = LENGTH_TESTS_MS;
     }
@@ -333,10 +348,12 @@ static void put_only_operator(struct dense *dense, const struct plan *plan)
 
 static void put_walk(struct dense *dense, const struct plan *plan)
 {
+    const uint64_t episodes = WALK_EPISODES / start_weight(dense->world);
+
     put_operator(dense, plan, 0);
     random_part_enter(&dense->world->draws, PART_CALM);
     dense_begin_walk(dense);
-    for (uint32_t i = 0; i < WALK_EPISODES && has_time(dense, plan); i++) {
+    for (uint32_t i = 0; i < episodes && has_time(dense, plan); i++) {
         random_part_enter_variant(&dense->world->draws, PART_EPISODES, i);
         dense_put_walk_episode(dense);
     }
