@@ -116,6 +116,7 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
     if (slot->learned.restart_calls > result->learned.restart_calls) {
         result->learned.restart_calls = slot->learned.restart_calls;
     }
+    result->learned.ticks = result->learned.ticks || slot->learned.ticks;
     for (uint32_t i = 0; i < slot->learned.kind_count; i++) {
         join_kind(&result->learned, &slot->learned.kinds[i]);
     }

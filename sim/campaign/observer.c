@@ -10,7 +10,8 @@
 #include "sim/support/protocol_traits.h"
 #include "sim/world/program.h"
 
-#define BURST_GAP_MS 1u /* events with at most this gap count as one burst */
+#define BURST_GAP_MS     1u   /* events with at most this gap count as one burst */
+#define TICKS_PER_SECOND 500u /* of all programs together; fewer cost little */
 
 static struct event_kind *find_kind(struct calibration *calibration, enum event_class class,
                                     const char *words)
@@ -420,6 +421,18 @@ static void count_trigger(struct observer *observer, const struct scn_line *line
     }
 }
 
+static bool mostly_ticks(const struct sim *sim, uint32_t processes, uint64_t end_us)
+{
+    struct sim_counts counts;
+    uint64_t ticks = 0;
+
+    sim_get_counts(sim, &counts);
+    for (uint32_t i = 0; i < processes; i++) {
+        ticks += sim_is_program(sim, i) ? sim_get_program(sim, i)->idle_ticks : 0;
+    }
+    return ticks > counts.events / 2 && ticks > TICKS_PER_SECOND * end_us / 1000000;
+}
+
 void observer_finish(struct observer *observer, const struct run *run, uint64_t end_us)
 {
     const struct scenario *scenario = run_scenario(run);
@@ -431,6 +444,8 @@ void observer_finish(struct observer *observer, const struct run *run, uint64_t 
     }
     if (observer->learned != NULL) {
         end_phase(observer);
+        observer->learned->ticks = observer->run != NULL &&
+                                   mostly_ticks(observer->run->sim, run_process_count(run), end_us);
     }
     for (uint32_t i = 0; observer->known != NULL && i + 1 < scenario->line_count; i++) {
         if (scenario->lines[i].kind == SCN_ON && scenario->lines[i + 1].kind == SCN_ACTION &&

@@ -14,8 +14,9 @@
 struct search_effort {
     uint64_t outages, long_outages; /* the second have outlasted a failover */
     uint64_t leader_changes;
-    uint32_t faults[EVENT_KINDS_MAX]; /* the triggers that fired, by calibration->kinds */
-    uint16_t tried[EVENT_KINDS_MAX];  /* which of event_kind.faults have had an effect there */
+    uint64_t late_timers, unconfirmed; /* worlds: see exact_timers.c */
+    uint32_t faults[EVENT_KINDS_MAX];  /* the triggers that fired, by calibration->kinds */
+    uint16_t tried[EVENT_KINDS_MAX];   /* which of event_kind.faults have had an effect there */
 };
 
 struct observer {

@@ -59,6 +59,8 @@ void search_effort_add(struct search_effort_report *report, const struct search_
     report->sum.outages += more->outages;
     report->sum.long_outages += more->long_outages;
     report->sum.leader_changes += more->leader_changes;
+    report->sum.late_timers += more->late_timers;
+    report->sum.unconfirmed += more->unconfirmed;
     for (uint32_t i = 0; i < report->event_count; i++) {
         report->sum.faults[i] += more->faults[i];
         report->sum.tried[i] |= more->tried[i];
@@ -174,6 +176,13 @@ void search_effort_print(const struct search_effort_report *report, uint64_t sur
         print_outages(report);
         print_events(report);
     }
+    if (report->sum.late_timers + report->sum.unconfirmed > 0) {
+        printf("timers: %llu world%s passed with late timers for idle threads; %llu more had a "
+               "violation that exact timers did not repeat "
+               "(docs/simulate/your-servers.md#idle-timers)\n",
+               (unsigned long long)report->sum.late_timers, cli_plural(report->sum.late_timers),
+               (unsigned long long)report->sum.unconfirmed);
+    }
     if (report->lacks_survives) {
         printf("survives: progress during an outage was not checked; if the service must work "
                "without one node, add survives=1 to the cluster line\n");
@@ -224,6 +233,8 @@ void search_effort_json(struct json *json, const struct search_effort_report *re
     json_put_u64(json, "outages", report->sum.outages);
     json_put_u64(json, "long_outages", report->sum.long_outages);
     json_put_u64(json, "leader_changes", report->sum.leader_changes);
+    json_put_u64(json, "late_timers", report->sum.late_timers);
+    json_put_u64(json, "unconfirmed", report->sum.unconfirmed);
     json_put_bool(json, "has_leader", report->has_leader);
     json_put_bool(json, "has_survives", report->has_survives);
     json_put_bool(json, "lacks_survives", report->lacks_survives);
@@ -254,6 +265,8 @@ void search_effort_read(const struct json_value *object, struct search_effort_re
     report->sum.outages = cli_json_count(object, "outages");
     report->sum.long_outages = cli_json_count(object, "long_outages");
     report->sum.leader_changes = cli_json_count(object, "leader_changes");
+    report->sum.late_timers = cli_json_count(object, "late_timers");
+    report->sum.unconfirmed = cli_json_count(object, "unconfirmed");
     report->has_leader = json_is_true(object, "has_leader");
     report->has_survives = json_is_true(object, "has_survives");
     report->lacks_survives = json_is_true(object, "lacks_survives");

@@ -412,6 +412,19 @@ static void warn(const char *noun, uint64_t number, bool show, const char *why)
     fprintf(cli_message(), "%s %llu: warning: %s\n", noun, (unsigned long long)number, why);
 }
 
+static void note_unconfirmed(const struct campaign_outcome *outcome, bool show)
+{
+    const unsigned long long seed = outcome->seed;
+
+    fprintf(stderr, "%s", show ? "\r\033[K" : "");
+    fprintf(
+        cli_message(),
+        "seed %llu: note: this violation occurred with late timers, but not with exact ones, so "
+        "it is no finding: %s; see it with --seeds %llu --timeline, and add timer-slack=0s to "
+        "the cluster line if a thread measures time by counting its ticks\n",
+        seed, outcome->unconfirmed, seed);
+}
+
 void campaign_report_take(struct campaign_report *report, const struct campaign_outcome *outcome,
                           const char *noun, uint64_t number, bool show)
 {
@@ -421,6 +434,9 @@ void campaign_report_take(struct campaign_report *report, const struct campaign_
     }
     if (outcome->exit[0] != 0 && report->exit_warnings++ < EXIT_WARNINGS_MAX) {
         warn(noun, number, show, outcome->exit);
+    }
+    if (outcome->unconfirmed[0] != 0 && report->search_effort.sum.unconfirmed < EXIT_WARNINGS_MAX) {
+        note_unconfirmed(outcome, show);
     }
     report->warned = report->warned || report->noted || report->exit_warnings > 0;
     assertions_join(&report->assertions, &outcome->assertions);

@@ -10,11 +10,17 @@
 
 #include <string.h>
 
+static const char *const exact_names[CAMPAIGN_EXACT_WORLDS] = {"exact-timers", "exact-nearby-1",
+                                                               "exact-nearby-2", "exact-nearby-3"};
+
 struct world_options campaign_only(const struct world_options *ask, uint32_t only)
 {
     struct world_options less = *ask;
 
-    if (only != CAMPAIGN_ROW_SEVERAL) {
+    if (only >= CAMPAIGN_ONLY_EXACT) {
+        less.late_timers = false;
+        less.nearby = only - CAMPAIGN_ONLY_EXACT;
+    } else if (only != CAMPAIGN_ROW_SEVERAL) {
         less.omit |= campaign_generator()->behaviours &
                      (only < CAMPAIGN_ROW_SEVERAL ? ~kind_set_of(only) : KINDS_EVERY);
     }
@@ -23,9 +29,10 @@ struct world_options campaign_only(const struct world_options *ask, uint32_t onl
 
 const char *campaign_only_name(uint32_t only)
 {
-    return only < CAMPAIGN_ROW_SEVERAL  ? campaign_generator()->kinds[only]
-           : only == CAMPAIGN_ONLY_NONE ? "none"
-                                        : "";
+    return only < CAMPAIGN_ROW_SEVERAL   ? campaign_generator()->kinds[only]
+           : only == CAMPAIGN_ONLY_NONE  ? "none"
+           : only >= CAMPAIGN_ONLY_EXACT ? exact_names[only - CAMPAIGN_ONLY_EXACT]
+                                         : "";
 }
 
 bool campaign_only_parse(const char *word, uint32_t *only)
@@ -36,6 +43,12 @@ bool campaign_only_parse(const char *word, uint32_t *only)
     if (strcmp(word, "none") == 0) {
         *only = CAMPAIGN_ONLY_NONE;
         return true;
+    }
+    for (uint32_t i = 0; i < CAMPAIGN_EXACT_WORLDS; i++) {
+        if (strcmp(word, exact_names[i]) == 0) {
+            *only = CAMPAIGN_ONLY_EXACT + i;
+            return true;
+        }
     }
     for (uint32_t kind = 0; kind < CAMPAIGN_ROW_SEVERAL; kind++) {
         if (!kind_set_has(campaign_generator()->behaviours, kind)) {

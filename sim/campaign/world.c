@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "command/command.h"
 #include "sim/byzantine.h"
+#include "sim/campaign/exact_timers.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/release.h"
@@ -86,7 +87,11 @@ struct scenario *campaign_parse(const struct world_options *ask, struct bytes *t
     struct scenario *scenario = NULL;
     enum err err;
 
-    random_write(ask, text);
+    if (ask->nearby == 0 || !random_is_dense(ask)) {
+        random_write(ask, text);
+    } else {
+        exact_timers_write(ask, text);
+    }
     err = cli_parse_scenario("world", bytes_span(text), &scenario);
     snprintf(note, CAMPAIGN_NOTE_BYTES, "%s", err == ERR_OK ? "" : err_text(err));
     for (uint32_t i = 0; scenario != NULL && i < scenario->problem_count; i++) {
@@ -496,8 +501,12 @@ bool campaign_play(const struct world_options *ask, struct bytes *text,
                    struct campaign_outcome *outcome, campaign_probes *probes,
                    struct campaign_conduct *conduct)
 {
-    return play_at(ask, text, outcome, (struct play){.probes = probes, .conduct = conduct}) &&
-           (ask->seed % CAMPAIGN_TWICE != 0 || campaign_repeat(ask, text, outcome));
+    if (!play_at(ask, text, outcome, (struct play){.probes = probes, .conduct = conduct}) ||
+        (ask->seed % CAMPAIGN_TWICE == 0 && !campaign_repeat(ask, text, outcome))) {
+        return false;
+    }
+    return !random_has_late_timers(ask) || strcmp(outcome->name, NOT_THE_SAME) == 0 ||
+           exact_timers_confirm(ask, text, outcome);
 }
 
 bool campaign_repeat(const struct world_options *ask, struct bytes *text,

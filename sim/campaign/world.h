@@ -22,6 +22,9 @@
 #define CAMPAIGN_ROW_SEVERAL KINDS_MAX
 #define CAMPAIGN_ROWS        (KINDS_MAX + 1)
 #define CAMPAIGN_ONLY_NONE   (KINDS_MAX + 1)
+/* The numbers from here on select the same world with exact timers, and then its nearby worlds. */
+#define CAMPAIGN_ONLY_EXACT   (KINDS_MAX + 2)
+#define CAMPAIGN_EXACT_WORLDS 4u
 /* Its columns; campaign_columns explains them. */
 enum campaign_effect {
     CAMPAIGN_NO_TRIAL,
@@ -54,12 +57,13 @@ struct campaign_outcome {
     char name[FINDING_NAME_BYTES];
     char note[CAMPAIGN_NOTE_BYTES]; /* otherwise its first warning, or "" */
     char exit[RUN_NOOP_WHY_MAX];    /* its first warning about a program that has exited, or "" */
+    char unconfirmed[FINDING_TITLE_BYTES]; /* a violation that only late timers gave, or "" */
     struct run_claim claim;
     bool safety;       /* the checks had input, or an expectation other than a deadline held */
     bool liveness;     /* a deadline or a bound held, or the protocol has checks of liveness */
     uint32_t harm;     /* enum run_harm */
     uint64_t violated; /* the checks that faulty servers broke, as bits by their index */
-    uint32_t only;     /* CAMPAIGN_ROW_SEVERAL, unless this is the finding of one of the trials */
+    uint32_t only;     /* CAMPAIGN_ROW_SEVERAL, unless a trial or an exact world has replaced it */
     uint8_t effects[CAMPAIGN_ROWS]; /* enum campaign_effect */
     struct evidence evidence;
     struct search_effort search_effort; /* only after a calibration */
@@ -140,7 +144,7 @@ bool campaign_repeat(const struct world_options *ask, struct bytes *text,
 bool campaign_play_trials(const struct world_options *ask, struct bytes *text,
                           struct campaign_outcome *outcome, campaign_probes *probes);
 
-/* The same world with fewer Byzantine behaviours; see CAMPAIGN_ROW_SEVERAL. */
+/* The same world with fewer Byzantine behaviours or exact timers; see CAMPAIGN_ROW_SEVERAL. */
 struct world_options campaign_only(const struct world_options *ask, uint32_t only);
 /* The value of --only; "" for CAMPAIGN_ROW_SEVERAL. Parsing prints an error on failure. */
 const char *campaign_only_name(uint32_t only);

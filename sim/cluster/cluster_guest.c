@@ -67,6 +67,8 @@ static const struct cluster_workload workloads[] = {
                           "the service must work while so many nodes are down or cut off"},        \
     [CLUSTER_ISOLATION] = {"isolation", GUEST_WORD, GUEST_KEYED, NULL, NULL,                       \
                            "the level that transactions promise, such as serializable"},           \
+    [CLUSTER_TIMER_SLACK] = {"timer-slack", GUEST_TIME, GUEST_KEYED, NULL, NULL,                   \
+                             "the short waits of an idle thread end up to so much later"},         \
     [CLUSTER_ROUND] = {"round", GUEST_TEXT, GUEST_KEYED | PARAM_MATCHED, NULL, NULL,               \
                        "a text that a server prints in each round, where partitions may change"}
 /* clang-format on */

@@ -245,6 +245,9 @@ static void print_outcome(const struct campaign_outcome *outcome, bool known, bo
     if (outcome->only != CAMPAIGN_ROW_SEVERAL) {
         json_put_str(&json, "only", campaign_only_name(outcome->only));
     }
+    if (outcome->unconfirmed[0] != 0) {
+        json_put_str(&json, "unconfirmed", outcome->unconfirmed);
+    }
     if (outcome->claim.faulty > 0 || outcome->claim.misdeeds > 0) {
         json_put_u64(&json, "faulty", outcome->claim.faulty);
         json_put_u64(&json, "tolerated", outcome->claim.tolerated);
@@ -331,12 +334,13 @@ static void run_worlds(struct campaign *campaign)
 {
     const struct campaign_settings *settings = campaign->settings;
     struct campaign_report *report = &campaign->report;
+    const uint32_t runs = settings->ask.late_timers ? 1 + CAMPAIGN_EXACT_WORLDS : 1;
     const struct workers_plan plan = {.count = settings->last - settings->first + 1,
                                       .jobs = (uint32_t)settings->jobs,
                                       .slot_bytes =
                                           sizeof(struct slot) + settings->ask.guest->probe_count *
                                                                     sizeof(campaign_probes),
-                                      .cpu_s = CAMPAIGN_WORLD_CPU_S,
+                                      .cpu_s = runs * CAMPAIGN_WORLD_CPU_S,
                                       .grace_ms = GRACE_MS,
                                       .context = campaign,
                                       .work = play,

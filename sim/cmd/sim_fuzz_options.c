@@ -63,7 +63,8 @@ static const struct cli_option fuzz_options[] = {
                    "kinds of faults not to inject, such as crash,cut; the profiles list them;\n"
                    "a verb with a kind of its own, such as delay, stands for that kind"},
     [FUZZ_ONLY] = {"only", 0, "KIND",
-                   "omit every Byzantine behaviour but this one, or all with `none`"},
+                   "omit every Byzantine behaviour but this one, or all with `none`;\n"
+                   "exact-timers and exact-nearby-1 to -3 repeat a world without timer-slack="},
     [FUZZ_SERVERS] = {"servers", 0, "N",
                       "number of voting servers (default: 1, 3 or 5, chosen at random)"},
     [FUZZ_FAULTY] = {"faulty", 0, "N",
@@ -276,7 +277,9 @@ static void warn_worlds(const struct campaign_settings *settings, uint64_t given
                         "lines exclude every fault of this profile");
     }
     if (!settings->byzantine) {
-        warn_ignored(given & (OPTION(FAULTY) | OPTION(ONLY) | OPTION(TABLE)),
+        const uint64_t only = settings->only < CAMPAIGN_ONLY_EXACT ? OPTION(ONLY) : 0;
+
+        warn_ignored(given & (OPTION(FAULTY) | only | OPTION(TABLE)),
                      "this option has no effect, because the profile has no Byzantine nodes; add "
                      "--profile byzantine");
     }
@@ -555,6 +558,9 @@ static int run_seeds(struct campaign_settings *settings)
         }
         settings->calibration = &calibration;
         settings->ask.calibration = &calibration.learned;
+        /* A world has only one value of --only, and Byzantine trials need that. */
+        settings->ask.late_timers = calibration.learned.ticks && !settings->byzantine &&
+                                    settings->only == CAMPAIGN_ROW_SEVERAL;
     }
     if (!settings->print) {
         return cli_fuzz_campaign(settings);

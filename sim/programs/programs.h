@@ -41,6 +41,7 @@ struct program_file {
 struct program_rules {
     struct quirks quirks; /* of its release */
     bool lock_switches;
+    uint64_t timer_slack_us;
 };
 /* The fault `stall-threads`. */
 struct program_stalls {

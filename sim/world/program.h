@@ -52,6 +52,7 @@ struct sim_program {
     uint64_t resumed_us;                        /* the world sets it; 0: never */
     const struct sim_refusals *refusals;        /* may be NULL */
     uint64_t loading_calls; /* of the kinds that load code, in all incarnations */
+    uint64_t idle_ticks;    /* the same for the waits that `timer-slack=` would prolong */
     /* How many more connections from that port of another host fit into the listener's backlog. */
     int64_t (*backlog_room)(struct sim_program *program, uint16_t port, uint16_t peer_port);
 };

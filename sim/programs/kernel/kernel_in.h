@@ -203,10 +203,12 @@ struct thread {
     bool retries; /* see thread_retry */
     struct tracee_call retried;
     uint64_t retried_changes;
-    uint32_t clock_stops;      /* for reads of the clock, since its last call of another kind */
-    uint64_t clock_cpu_ns;     /* its cpu_ns before those */
-    uint32_t fruitless;        /* calls in a row that only poll */
-    uint32_t naps;             /* short sleeps since its last other wait */
+    uint32_t clock_stops;  /* for reads of the clock, since its last call of another kind */
+    uint64_t clock_cpu_ns; /* its cpu_ns before those */
+    uint32_t fruitless;    /* calls in a row that only poll */
+    uint32_t naps;         /* short sleeps since its last other wait */
+    uint64_t ticks;        /* since its last work: see ticks.c */
+    uint64_t first_tick_ns;
     uint32_t incidental_count; /* such calls and lines in a row */
     bool continues;            /* its last stop was for an incidental call */
     bool spins;                /* its last stop was for no call */
@@ -224,6 +226,7 @@ struct thread {
     struct {               /* cleared for each call */
         bool again;        /* the handler has returned CALL_WAITS before */
         bool timed;        /* deadline_ns is set */
+        bool is_short;     /* if it times out, it is a tick */
         bool follows_wall; /* that deadline is a time of day */
         bool polled, read_clock;
         bool names_library; /* see sdk_library_is_at */
@@ -405,6 +408,12 @@ static inline int64_t thread_put(const struct thread *thread, uint64_t at, const
 bool incidental_call(struct thread *thread);
 /* Is one more such step free, for example a further line in one write? */
 bool incidental_spend(struct thread *thread);
+
+/* ---- ticks.c ---- */
+/* Returns the time by which the wait ends late. */
+uint64_t ticks_begin_wait(struct thread *thread, uint64_t timeout_ns);
+/* The call has its result, and the thread still has the deadline of that call. */
+void ticks_end_call(struct thread *thread, int64_t result);
 
 /* ---- spinning.c ---- */
 /* After each run of a thread: it has got on, or it is still in the same loop on PAUSE. */

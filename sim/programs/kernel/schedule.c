@@ -153,6 +153,7 @@ int64_t thread_wait(struct thread *thread, struct wait wait)
         if (!kernel_has_quirk(kernel, QUIRK_CLOCK_READS_TAKE_TIME) && wait.timeout_ns != NEVER) {
             wait.timeout_ns = ((wait.timeout_ns + CALL_NS / 2) / CALL_NS + 1) * CALL_NS;
         }
+        slack_ns += ticks_begin_wait(thread, wait.timeout_ns);
         thread->now.timed = true;
         thread->deadline_ns =
             wait.timeout_ns == NEVER ? NEVER : kernel->now_ns + wait.timeout_ns + slack_ns;
@@ -319,6 +320,7 @@ static bool thread_answer(struct thread *thread)
     }
     polled =
         !thread->now.again && (thread->now.polled || thread->now.read_clock || result == -EAGAIN);
+    ticks_end_call(thread, result);
     thread_unwatch(thread);
     thread->has_call = false;
     thread->deadline_ns = NEVER;

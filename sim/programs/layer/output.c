@@ -2,6 +2,7 @@
 #include "sim/programs/layer/output.h"
 
 #include "base/array.h"
+#include "sim/layers/layers.h"
 #include "sim/programs/layer/decisions.h"
 #include "sim/programs/layer/exits.h"
 #include "sim/programs/layer/jobs.h"
@@ -207,10 +208,13 @@ void guest_get_program_rules(const struct guest_run *run, struct program_rules *
 {
     const struct scenario *scenario = run_of(run)->scenario;
     const struct scn_arg *locks = &scenario->common_args[SCN_CLUSTER_LOCK_SWITCHES];
+    const struct scn_arg *slack = scenario_cluster_option(scenario, "timer-slack");
 
     rules->quirks = quirks_of_release(scenario_rules(scenario));
     rules->lock_switches =
         locks->given ? locks->number != 0 : !quirks_have(rules->quirks, QUIRK_NO_LOCK_SWITCHES);
+    rules->timer_slack_us =
+        slack != NULL && layers_have(scenario->guest, LAYER_CLUSTER) ? (uint64_t)slack->number : 0;
 }
 
 void run_output_add(struct run *run, const struct sim_event *event)

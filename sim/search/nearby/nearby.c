@@ -315,7 +315,8 @@ void nearby_write(const struct scenario *scenario, const struct nearby_rules *ru
 
     bump_init(&writer.bump);
     rand_init(&writer.rand, rand_keyed(own_seed, 0, 0, number));
-    choose_changes(&writer, rules, number, has_missed_deadline(scenario, rules->violated));
+    choose_changes(&writer, rules, number,
+                   rules->gently || has_missed_deadline(scenario, rules->violated));
     copy.lines = mem_get(&writer.bump.mem, (scenario->line_count + 1) * sizeof(*copy.lines));
     for (uint32_t i = 0; copy.lines != NULL && i < copy.line_count; i++) {
         copy.lines[i] = scenario->lines[i];

@@ -8,6 +8,7 @@
 struct nearby_rules {
     struct span violated; /* see sim/scenario/violated.h */
     bool own_workload;    /* the user has chosen its options, so only its seed varies */
+    bool gently;          /* as after a missed deadline: no longer faults, and no more load */
     uint64_t failed_us;   /* when a whole random world failed; 0 for a shrunk one */
 };
 

@@ -82,6 +82,7 @@ struct calibration {
     uint64_t cut_short_ms;  /* when a run has reached CALIBRATION_EVENTS_MAX; or 0 */
     uint64_t traffic_kib_s; /* that the busiest server has sent in PHASE_STEADY */
     uint64_t restart_calls; /* the most sim_program.loading_calls of one restart */
+    bool ticks;             /* idle threads have caused most events */
     uint32_t servers, kind_count;
     struct event_kind kinds[EVENT_KINDS_MAX];
 };

@@ -41,6 +41,8 @@ struct world_options {
     const struct draws_script *script;     /* changes the world's random choices; or NULL */
     bool strict;                           /* a program that exits without a reason is a finding */
     bool seeded;                           /* write the seed into the world's `fuzz` line */
+    bool late_timers;                      /* most dense worlds get `timer-slack=` */
+    uint32_t nearby;                       /* campaign_parse takes this nearby world; 0: none */
     const struct scenario *base;           /* lines for every world with programs; or NULL */
     const struct calibration *calibration; /* for dense worlds; or NULL */
     const struct dense_request *request;   /* set only by dense_system.c */
@@ -114,6 +116,8 @@ kind_set random_known_kinds(const struct random_generator *generator);
 kind_set random_kinds_of(const struct world_options *ask);
 /* Is this world a series of episodes, which needs ask->calibration? */
 bool random_is_dense(const struct world_options *ask);
+/* Does the generator give this world `timer-slack=`? */
+bool random_has_late_timers(const struct world_options *ask);
 /* Its dense worlds are Byzantine, and follow the decisions of the servers. */
 bool random_tests_locking(const struct world_options *ask);
 /* The guest declares its `decision`, and these worlds can have the episodes that need it. */
