@@ -128,7 +128,10 @@ def http_template():
     expect_text('a request', Path('web/smoke-run/output/c1.log').read_text(), 'GET /up: 200')
     with open('web/web.programs', 'a') as file:
         file.writelines(f'web-{number}.environment = PATH=/bin "FORGET=sleep 9999"\n' for number in (1, 2))
-    expect_text('an outage', make('web', 'smoke', code=2), '(?s)GET /up: 000.*send has failed')
+    expect_text('an outage', make('web', 'smoke', code=2), r'(?s)GET /up: 000 \(no connection.*send has failed')
+    with open('web/tests/web/helper_http.sh', 'a') as file:
+        file.write('PORT=1\n')
+    expect_text('a page that never answers', make('web', 'smoke', code=2), '(?s)test-setup.*retry its first connection')
 
 
 @in_folder

@@ -8,12 +8,14 @@ PORT=@PORT@
 # request METHOD PATH [OPTION OF CURL...] prints the body of the response, and succeeds if its status is 2xx.
 # It also sets STATUS, which is 000 without a complete response. A request that has failed may still have taken effect.
 request() {
-    local response
+    local response cause=
     response=$(curl --disable --silent --insecure --max-time 5 --write-out '%{http_code}' \
-        --header 'Host: localhost' --request "$1" "@SCHEME@://${HOSTS[RANDOM % ${#HOSTS[@]}]}:$PORT$2" "${@:3}") ||
+        --header 'Host: localhost' --request "$1" "@SCHEME@://${HOSTS[RANDOM % ${#HOSTS[@]}]}:$PORT$2" "${@:3}") || {
+        case $? in 7) cause=' (no connection)' ;; 28) cause=' (no response in time)' ;; esac
         response=000
+    }
     STATUS=${response: -3}
-    echo "$1 $2: $STATUS" >&2
+    echo "$1 $2: $STATUS$cause" >&2
     printf '%s' "${response%???}"
     [[ $STATUS == 2* ]]
 }

@@ -5,6 +5,9 @@
 
 command -v curl >/dev/null || fail "the test commands need curl; install it on this machine"
 echo "waiting for an HTTP response from ${HOSTS[*]} at port $PORT"
-until answers; do sleep 2; done
+until answers; do
+    ((SECONDS < 60)) || echo "the set-up waits for $PAGE; does the application retry its first connection to each service?"
+    sleep 2
+done
 echo '{"antithesis_setup":{"status":"complete"}}' >>"$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"
 exec sleep infinity
