@@ -329,6 +329,22 @@ START_TEST(test_figures_of_connections)
 }
 END_TEST
 
+/* The pipe accepts at listener 1. A secure listener of 0 means that there is none. */
+START_TEST(test_only_connections_of_the_secure_listener_are_secure)
+{
+    struct pipe_options options = pipe_options_default();
+    struct pipe *pipe;
+
+    options.connections.secure_listener = (uint32_t)_i;
+    pipe = pipe_make(&options);
+
+    pipe_open(pipe, 0);
+
+    ck_assert_int_eq(only_view(pipe).secure, _i == 1);
+    pipe_drop(pipe);
+}
+END_TEST
+
 /* ---- order ---- */
 
 START_TEST(test_reads_wait_behind_the_writes_of_their_own_connection_only)
@@ -733,6 +749,7 @@ Suite *suite_connections(void)
     tcase_add_test(join, test_frames_out_of_bounds_end_the_connection);
     tcase_add_test(join, test_four_letter_words);
     tcase_add_test(join, test_figures_of_connections);
+    tcase_add_loop_test(join, test_only_connections_of_the_secure_listener_are_secure, 0, 3);
     suite_add_tcase(suite, join);
     tcase_add_test(order, test_reads_wait_behind_the_writes_of_their_own_connection_only);
     tcase_add_test(order, test_write_waits_for_the_sync_before_it);

@@ -279,6 +279,36 @@ START_TEST(test_a_client_that_is_not_read_lives)
 }
 END_TEST
 
+/* The server does not read from a throttled socket, so it learns of the end in IN_DRAINED. */
+START_TEST(test_a_throttled_client_that_leaves_counts_as_dropped)
+{
+    static struct metrics metrics;
+    struct pipe_options options = pipe_options_default();
+    struct wire_request large = large_set();
+    struct input in = {.kind = IN_DRAINED, .drained = {.conn = CONN_ACCEPTED, .ended = true}};
+    struct pipe *pipe;
+
+    metrics = (struct metrics){.now_us = 0};
+    options.connections.metrics = &metrics;
+    options.connections.request_bytes_max = 4000;
+    pipe = pipe_make(&options);
+    (void)pipe_connect(pipe, 0, 4000);
+    pipe->hold = true;
+    pipe_send(pipe, 0, 1, &large);
+    pipe_send(pipe, 0, 2, &large);
+    ck_assert(pipe->conns[0].throttled);
+
+    in.mono_us = pipe->now_us;
+    fx_clear(&pipe->fx);
+    connections_begin_step(pipe->connections, pipe->now_us);
+    connections_on_drained(pipe->connections, &in, &pipe->fx);
+
+    ck_assert_int_eq(connections_session_of(pipe->connections, CONN_ACCEPTED), 0);
+    ck_assert_uint_eq(metrics.counters[METRIC_CONNS_DROPPED], 1);
+    pipe_drop(pipe);
+}
+END_TEST
+
 /* ---- large requests ---- */
 
 START_TEST(test_large_requests_share_a_bound)
@@ -401,6 +431,27 @@ START_TEST(test_an_id_too_long_for_the_quorum_port_is_refused)
 }
 END_TEST
 
+/* The same holds for their number. The client's address is the first id. */
+START_TEST(test_more_ids_than_the_quorum_port_takes_are_refused)
+{
+    struct pipe_options options = pipe_options_default();
+    struct pipe *pipe = pipe_make(&options);
+
+    (void)pipe_connect(pipe, 0, 4000);
+    for (uint32_t count = 1; count <= WIRE_AUTHINFO_MAX; count++) {
+        struct wire_request auth = {.type = OP_AUTH, .scheme = span_text("digest")};
+        char credentials[32];
+
+        (void)snprintf(credentials, sizeof(credentials), "user%u:secret", count);
+        auth.data = span_text(credentials);
+        pipe_send(pipe, 0, -4, &auth);
+        ck_assert_int_eq(pipe_expect(pipe, 0, -4, NULL, OP_AUTH),
+                         count < WIRE_AUTHINFO_MAX ? ZK_OK : ZK_AUTHFAILED);
+    }
+    pipe_drop(pipe);
+}
+END_TEST
+
 START_TEST(test_configuration_reaches_the_limits)
 {
     static const char text[] =
@@ -442,11 +493,13 @@ Suite *suite_connections_limits(void)
     tcase_add_test(all, test_bytes_in_process_are_bounded);
     tcase_add_test(all, test_a_request_larger_than_the_room_is_taken);
     tcase_add_test(all, test_a_client_that_is_not_read_lives);
+    tcase_add_test(all, test_a_throttled_client_that_leaves_counts_as_dropped);
     tcase_add_test(all, test_large_requests_share_a_bound);
     tcase_add_test(all, test_a_large_request_is_refused_by_its_length);
     tcase_add_test(all, test_nothing_without_an_enforced_scheme);
     tcase_add_test(all, test_an_enforced_scheme_opens_the_door);
     tcase_add_test(all, test_an_id_too_long_for_the_quorum_port_is_refused);
+    tcase_add_test(all, test_more_ids_than_the_quorum_port_takes_are_refused);
     tcase_add_test(all, test_configuration_reaches_the_limits);
     suite_add_tcase(suite, all);
     return suite;

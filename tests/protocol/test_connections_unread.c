@@ -2,6 +2,7 @@
 #include "protocol/help_pipe.h"
 
 #include <check.h>
+#include <stdio.h>
 #include <string.h>
 
 #define LARGE 100000u
@@ -234,6 +235,27 @@ START_TEST(test_the_socket_shows_life_behind_a_full_queue)
 }
 END_TEST
 
+/* A client sends one ping behind a full queue, and freezes. The ping stays in the socket. */
+START_TEST(test_bytes_in_the_socket_show_life_only_once)
+{
+    struct pipe *pipe = pipe_with_large_node(100000, 1u << 30);
+    struct wire_request get = pipe_read(OP_GET_DATA, "/a", false);
+
+    for (int32_t xid = 1; xid <= 21; xid++) {
+        pipe_send(pipe, 0, xid, &get);
+    }
+    ck_assert(pipe->conns[0].throttled);
+
+    for (int second = 1; second <= 45 && !pipe->conns[0].closed; second++) {
+        pipe_report_blocked(pipe, 0, 12, false);
+        pipe_advance(pipe, 1000000);
+    }
+
+    ck_assert(pipe->conns[0].closed);
+    pipe_drop(pipe);
+}
+END_TEST
+
 /* A slow reader may use the memory as long as nobody else needs it. */
 START_TEST(test_nobody_is_closed_for_nothing)
 {
@@ -273,6 +295,45 @@ START_TEST(test_a_write_waits_behind_large_reads)
         ck_assert_int_eq(pipe_expect(pipe, 0, 2 * i + 2, NULL, OP_GET_DATA), ZK_OK);
     }
     ck_assert(!pipe->conns[0].closed);
+    pipe_drop(pipe);
+}
+END_TEST
+
+/* A list between two sent writes would have to be made in one step. So the second write waits if
+ * the list has more names than a step allows. */
+START_TEST(test_a_write_waits_behind_a_list_of_several_steps)
+{
+    struct pipe_options options = pipe_options_default();
+    struct wire_request list = pipe_read(OP_GET_CHILDREN, "/a", false);
+    struct wire_request set = pipe_set("/a", "x");
+    bool fits = _i == 0;
+    struct pipe *pipe;
+
+    options.connections.step_work = fits ? 100 : 99;
+    pipe = pipe_make(&options);
+    (void)pipe_connect(pipe, 0, 40000);
+    pipe_call_create(pipe, 0, "/a", 0);
+    for (int i = 0; i < 100; i++) {
+        char path[16];
+
+        (void)snprintf(path, sizeof(path), "/a/%d", i);
+        pipe_call_create(pipe, 0, path, 0);
+    }
+
+    pipe->hold = true;
+    pipe_send(pipe, 0, 1, &set);
+    pipe_send(pipe, 0, 2, &list);
+    pipe_send(pipe, 0, 3, &set);
+    ck_assert_uint_eq(pipe->log_count, fits ? 2 : 1);
+
+    pipe->hold = false;
+    pipe_commit(pipe, 2);
+    for (int step = 0; step < 10; step++) {
+        pipe_advance(pipe, 1000);
+    }
+    ck_assert_int_eq(pipe_expect(pipe, 0, 1, NULL, OP_SET_DATA), ZK_OK);
+    ck_assert_int_eq(pipe_expect(pipe, 0, 2, NULL, OP_GET_CHILDREN), ZK_OK);
+    ck_assert_int_eq(pipe_expect(pipe, 0, 3, NULL, OP_SET_DATA), ZK_OK);
     pipe_drop(pipe);
 }
 END_TEST
@@ -338,8 +399,10 @@ Suite *suite_connections_unread(void)
     tcase_add_test(all, test_the_reserve_passes_on_in_the_next_round);
     tcase_add_test(all, test_only_frozen_clients_are_closed);
     tcase_add_test(all, test_the_socket_shows_life_behind_a_full_queue);
+    tcase_add_test(all, test_bytes_in_the_socket_show_life_only_once);
     tcase_add_test(all, test_nobody_is_closed_for_nothing);
     tcase_add_test(all, test_a_write_waits_behind_large_reads);
+    tcase_add_loop_test(all, test_a_write_waits_behind_a_list_of_several_steps, 0, 2);
     tcase_add_test(all, test_a_write_waits_for_its_reader);
     tcase_add_test(all, test_reads_between_writes_share_their_value);
     suite_add_tcase(suite, all);

@@ -906,6 +906,9 @@ START_TEST(test_other_memberships_keep_connections_that_stay)
                          span_text("server.2=x:1:22\nserver.3=127.0.0.1:1:2\nserver.5=y:1:55"),
                          &error) == ERR_OK);
     fx_clear(&fx);
+    heap.mem.fail_at = heap.mem.get_count + 1; /* a failed attempt keeps the old table */
+    ck_assert(peers_set_ensemble(&peers, &fx, &ensembles) == ERR_MEMORY);
+    ck_assert(peers_is_connected(&peers, 2));
     ck_assert(peers_set_ensemble(&peers, &fx, &ensembles) == ERR_OK);
     ck_assert(effects(FX_CLOSE) == 1); /* the dial to 1 */
     ck_assert(peers_is_connected(&peers, 2));

@@ -1,6 +1,7 @@
 /* Prep: changes in flight, sessions, multi, and a comparison with nothing in flight. */
 #include "base/rand.h"
 #include "protocol/help_prep.h"
+#include "protocol/request/prep_view.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -68,6 +69,43 @@ START_TEST(test_record_stays_until_its_last_change_is_applied)
     ck_assert_int_eq(bench_set("/a", 3), ZK_OK);
     bench_apply_all();
     ck_assert_uint_eq(prep_pending(bench.prep), 0);
+    bench_end();
+}
+END_TEST
+
+/* XXH3 multiplies two words, and the first is zero if the first 8 bytes of the input equal the seed
+ * plus the start of its secret. The next 8 bytes then have no effect on the hash. */
+START_TEST(test_paths_with_the_same_hash_are_applied_one_by_one)
+{
+    static const char *const paths[] = {"/collide-first--0123456789abcdef",
+                                        "/collide-second-0123456789abcdef",
+                                        "/collide-third--0123456789abcdef"};
+    const uint64_t collide = UINT64_C(0x6564696c6c6f632f); /* "/collide", little-endian */
+    const uint64_t secret = UINT64_C(0xbe4ba423396cfeb8);
+    struct prep_options options = prep_options_default(true);
+    struct prep_state state = {.exists = true};
+    struct prep_view view;
+
+    bench_begin(&options);
+    prep_view_init(&view, &bench.heap.mem, bench.tree, false);
+    view.seed = collide - secret;
+    for (int64_t i = 0; i < 3; i++) {
+        struct prep_change change = {.path = span_text(paths[i]), .zxid = i + 1, .state = &state};
+
+        ck_assert_int_eq(prep_view_put(&view, &change), ERR_OK);
+    }
+    ck_assert_uint_eq(view.records.count, 1); /* they do collide */
+
+    /* The tree stays empty, so a path exists only while it has a record. */
+    for (int64_t applied = 1; applied <= 3; applied++) {
+        prep_view_applied(&view, applied);
+        for (int64_t i = 0; i < 3; i++) {
+            prep_view_look(&view, span_text(paths[i]), &state);
+            ck_assert_int_eq(state.exists, i >= applied);
+        }
+    }
+    ck_assert_uint_eq(view.records.count, 0);
+    prep_view_drop(&view);
     bench_end();
 }
 END_TEST
@@ -558,6 +596,25 @@ START_TEST(test_lack_of_memory_is_reported_and_leaks_nothing)
 }
 END_TEST
 
+/* Otherwise the request would be checked with the ids of the previous request. */
+START_TEST(test_no_memory_for_the_ids_fails_the_request)
+{
+    struct prep_options options = prep_options_default(true);
+
+    bench_begin(&options);
+    ck_assert_int_eq(bench_create("/a", 0), ZK_OK);
+    ck_assert_int_eq(bench_set("/a", -1), ZK_OK);
+    for (int i = 0; i < 100; i++) { /* more than the earlier requests have made room for */
+        bench_add_auth("ip", "10.0.0.1");
+    }
+
+    bench.heap.mem.fail_at = bench.heap.mem.get_count + 1;
+
+    ck_assert_int_eq(bench_prepare_raw(OP_SET_DATA, bytes_span(&bench.body)), ERR_MEMORY);
+    bench_end();
+}
+END_TEST
+
 Suite *suite_prep_flight(void)
 {
     Suite *suite = suite_create("prep_flight");
@@ -566,6 +623,7 @@ Suite *suite_prep_flight(void)
     tcase_set_timeout(flight, 60);
     tcase_add_test(flight, test_sees_changes_in_flight);
     tcase_add_test(flight, test_record_stays_until_its_last_change_is_applied);
+    tcase_add_test(flight, test_paths_with_the_same_hash_are_applied_one_by_one);
     tcase_add_test(flight, test_sequential_names_count_creates_in_flight);
     tcase_add_test(flight, test_counter_of_children_at_its_end);
     tcase_add_test(flight, test_acl_in_flight_is_asked);
@@ -580,6 +638,7 @@ Suite *suite_prep_flight(void)
     tcase_add_test(flight, test_empty_multi_is_fine);
     tcase_add_test(flight, test_flight_does_not_show);
     tcase_add_test(flight, test_lack_of_memory_is_reported_and_leaks_nothing);
+    tcase_add_test(flight, test_no_memory_for_the_ids_fails_the_request);
     suite_add_tcase(suite, flight);
     return suite;
 }

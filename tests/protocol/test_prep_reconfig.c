@@ -195,6 +195,15 @@ START_TEST(test_one_may_join_who_serves_clients_by_tls_alone)
 }
 END_TEST
 
+START_TEST(test_a_server_with_two_addresses_may_join_if_enabled)
+{
+    begin("multiAddress.enabled=true\n", THREE);
+    synced |= 1u << 4;
+    ck_assert_int_eq(ask("server.4=s4:1:2|s5:1:2;3", NULL, NULL, -1), ZK_OK);
+    end();
+}
+END_TEST
+
 /* QuorumServer.checkAddressDuplicate ignores addresses that every machine has. */
 START_TEST(test_loopback_addresses_may_be_shared)
 {
@@ -244,6 +253,7 @@ Suite *suite_prep_reconfig(void)
     tcase_add_test(tcase, test_what_is_malformed);
     tcase_add_test(tcase, test_who_joins_may_be_named_by_the_number_alone);
     tcase_add_test(tcase, test_one_may_join_who_serves_clients_by_tls_alone);
+    tcase_add_test(tcase, test_a_server_with_two_addresses_may_join_if_enabled);
     tcase_add_test(tcase, test_loopback_addresses_may_be_shared);
     tcase_add_test(tcase, test_weights_need_a_whole_list);
     tcase_add_test(tcase, test_one_voter_without_standalone);
