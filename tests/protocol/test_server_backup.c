@@ -1,5 +1,6 @@
-/* A server restores a snapshot that an operator uploads. */
+/* A server restores a snapshot that an operator uploads, and audits the request. */
 #include "protocol/help_server.h"
+#include "protocol/trace.h"
 #include "tree/image.h"
 #include "tree/path.h"
 #include "tree/tree.h"
@@ -69,6 +70,38 @@ START_TEST(test_a_standalone_server_restores_a_snapshot_unchanged)
 }
 END_TEST
 
+/* The last step has written this line to the audit log, and no other. */
+static void expect_audit(const char *line)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < run.fx.count; i++) {
+        const struct effect *effect = &run.fx.list[i];
+
+        if (effect->kind == FX_TRACE && effect->id == TRACE_AUDIT) {
+            ck_assert_msg(span_is(effect->bytes, line), "%.*s", (int)effect->bytes.len,
+                          (const char *)effect->bytes.at);
+            count++;
+        }
+    }
+    ck_assert_uint_eq(count, 1);
+}
+
+START_TEST(test_refused_and_allowed_commands_are_audited)
+{
+    served_open(&run);
+    served_start(&run, "dataDir=/d\nclientPort=2181\naudit.enable=true\n");
+    served_run(&run, 1000000);
+
+    ask("restore\n", span_text("address=10.0.0.7:4000"));
+    expect_audit("user=10.0.0.7\tip=10.0.0.7\toperation=restore\tresult=failure");
+
+    ask("restore\n", span_text("address=10.0.0.7:4000\nauthorization=digest operator:secret"));
+    expect_audit("user=10.0.0.7\tip=10.0.0.7\toperation=restore\tresult=invoked");
+    served_close(&run);
+}
+END_TEST
+
 Suite *suite_server_backup(void);
 Suite *suite_server_backup(void)
 {
@@ -76,6 +109,7 @@ Suite *suite_server_backup(void)
     TCase *restore = tcase_create("restore");
 
     tcase_add_test(restore, test_a_standalone_server_restores_a_snapshot_unchanged);
+    tcase_add_test(restore, test_refused_and_allowed_commands_are_audited);
     suite_add_tcase(suite, restore);
     return suite;
 }

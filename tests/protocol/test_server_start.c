@@ -1,7 +1,9 @@
-/* A server with an unusable configuration, or whose port is in use, exits and logs the reason. */
+/* A server reads its configuration files at the start. If they are unusable, or its port is in use,
+ * it exits and logs the reason. */
 #include "protocol/help_server.h"
 
 #include <check.h>
+#include <stdio.h>
 
 #define ALONE  "dataDir=/d\nclientPort=2181\n"
 #define OF_TWO "initLimit=10\nsyncLimit=5\nserver.1=s1:2888:3888\nserver.2=s2:2888:3888\n"
@@ -88,6 +90,43 @@ START_TEST(test_a_client_port_that_is_taken_is_named)
 }
 END_TEST
 
+START_TEST(test_the_id_is_read_from_the_myid_file)
+{
+    struct server_view view;
+
+    disk_put(run.disk, DIR_DATA, "myid", span_text("2\n"));
+    served_start(&run, ALONE OF_TWO);
+
+    for (uint32_t i = 0; i < run.fx.count; i++) {
+        ck_assert_int_ne(run.fx.list[i].kind, FX_HALT);
+    }
+    server_get_view(run.self, &view);
+    ck_assert_int_eq(view.sid, 2);
+}
+END_TEST
+
+static uint64_t version_of_members_in(const char *name)
+{
+    struct server_view view;
+    char config[200];
+
+    disk_put(run.disk, DIR_CONF, name, span_text("server.1=s1:2888:3888\nserver.2=s2:2888:3888\n"));
+    disk_kill(run.disk);
+    snprintf(config, sizeof config,
+             ALONE "initLimit=10\nsyncLimit=5\nmyid=1\ndynamicConfigFile=/etc/zk/%s\n", name);
+    served_start(&run, config);
+    server_get_view(run.self, &view);
+    ck_assert_ptr_nonnull(view.ensemble);
+    return view.ensemble->committed->version;
+}
+
+START_TEST(test_only_a_hexadecimal_suffix_is_a_version)
+{
+    ck_assert_uint_eq(version_of_members_in("zoo.cfg.dynamic.10000000a"), 0x10000000a);
+    ck_assert_uint_eq(version_of_members_in("zoo.cfg.dynamic.10000000a-old"), 0);
+}
+END_TEST
+
 Suite *suite_server_start(void);
 Suite *suite_server_start(void)
 {
@@ -101,6 +140,8 @@ Suite *suite_server_start(void)
     tcase_add_test(ends, test_a_file_of_members_must_be_whole);
     tcase_add_test(ends, test_a_rewritten_configuration_must_be_whole);
     tcase_add_test(ends, test_a_client_port_that_is_taken_is_named);
+    tcase_add_test(ends, test_the_id_is_read_from_the_myid_file);
+    tcase_add_test(ends, test_only_a_hexadecimal_suffix_is_a_version);
     suite_add_tcase(suite, ends);
     return suite;
 }

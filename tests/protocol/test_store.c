@@ -90,6 +90,28 @@ START_TEST(test_an_initialize_file_is_removed_from_a_server_with_data)
 }
 END_TEST
 
+/* The removal reports an error although the file is gone, so the next load finds it missing. */
+START_TEST(test_a_failed_removal_of_the_initialize_file_is_repeated)
+{
+    case_start(2);
+    rig_kill(rig);
+    disk_put(rig->disk, DIR_DATA, "../initialize", span_make(NULL, 0));
+    rig->disk->fail_kind = FX_REMOVE;
+    rig->disk->fail_nth = 1;
+    rig->disk->fail_in_part = true;
+    rig_boot(rig);
+    ck_assert_int_eq(store_state(rig->store), STORE_FAILED);
+    ck_assert_ptr_null(disk_find(rig->disk, DIR_DATA, "../initialize"));
+
+    rig_begin(rig);
+    store_reload(rig->store, &rig->fx);
+    rig_end(rig);
+    rig_idle(rig);
+
+    ck_assert_int_eq(store_state(rig->store), STORE_READY);
+}
+END_TEST
+
 /* Write a log with that name and three txns from `zxid` on, made by a server with another tree; or
  * only the first of them has a wrong digest. */
 static void put_log_of_another_tree(const char *name, int64_t zxid, bool once)
@@ -443,6 +465,21 @@ START_TEST(test_snapshots_come_after_snap_count_txns)
     case_restart();
     rig_check(rig, "snapshots");
     ck_assert_uint_lt(history_count(&rig->history), 12);
+}
+END_TEST
+
+START_TEST(test_a_size_limit_of_zero_causes_no_snapshots)
+{
+    const bool limited = _i == 1;
+
+    rig->config.snap_size_bytes = limited ? 200 : 0;
+    case_start(0);
+    rig->bits = 0;
+    for (int i = 0; i < 10; i++) {
+        case_append(1);
+    }
+
+    ck_assert(((rig->bits & STORE_SNAPSHOT) != 0) == limited);
 }
 END_TEST
 
@@ -828,6 +865,22 @@ START_TEST(test_a_scan_breaks_at_a_gap)
 }
 END_TEST
 
+/* Otherwise the piece that it could not keep would look like the end of the log. */
+START_TEST(test_a_scan_breaks_without_memory)
+{
+    struct store_scan *scan;
+
+    case_start(3);
+    case_restart();
+    ck_assert_int_eq(store_scan_open(rig->store, case_zxid(1, 2), &scan), ERR_OK);
+
+    rig->heap.mem.fail_at = rig->heap.mem.get_count + 1;
+
+    ck_assert_int_eq(scan_all(scan).end, SCAN_BROKEN);
+    store_scan_close(rig->store, scan);
+}
+END_TEST
+
 Suite *suite_store(void)
 {
     Suite *suite = suite_create("store");
@@ -838,6 +891,7 @@ Suite *suite_store(void)
     tcase_add_loop_test(tests, test_an_initialize_file_makes_one_empty_directory_trusted, 0, 2);
     tcase_add_test(tests, test_a_standalone_server_without_autocreate_wants_its_data);
     tcase_add_test(tests, test_an_initialize_file_is_removed_from_a_server_with_data);
+    tcase_add_test(tests, test_a_failed_removal_of_the_initialize_file_is_repeated);
     tcase_add_test(tests, test_a_replay_that_comes_to_another_tree_tells_it_once);
     tcase_add_test(tests, test_another_tree_where_an_epoch_begins_is_refused);
     tcase_add_test(tests, test_a_server_with_missing_epochs_waits_for_everything);
@@ -855,6 +909,7 @@ Suite *suite_store(void)
     tcase_add_test(tests, test_a_new_file_begins_after_a_start);
     tcase_add_test(tests, test_a_long_file_is_rolled);
     tcase_add_test(tests, test_snapshots_come_after_snap_count_txns);
+    tcase_add_loop_test(tests, test_a_size_limit_of_zero_causes_no_snapshots, 0, 2);
     tcase_add_loop_test(tests, test_snapshots_of_a_large_tree_are_rare, 0, 2);
     tests = case_add(suite, "epochs");
     tcase_add_test(tests, test_missing_epoch_files_take_the_epoch_of_the_last_txn);
@@ -873,5 +928,6 @@ Suite *suite_store(void)
     tcase_add_test(tests, test_a_scan_ends_where_txns_were_written_again);
     tcase_add_test(tests, test_a_scan_is_refused_when_a_snapshot_is_cheaper);
     tcase_add_test(tests, test_a_scan_breaks_at_a_gap);
+    tcase_add_test(tests, test_a_scan_breaks_without_memory);
     return suite;
 }

@@ -6,6 +6,7 @@
 #include "protocol/store/store_descent.h"
 
 #include <check.h>
+#include <stdio.h>
 
 static int64_t z(int64_t epoch, uint32_t counter)
 {
@@ -203,6 +204,43 @@ START_TEST(test_a_later_tree_survives_disk_errors)
 }
 END_TEST
 
+START_TEST(test_a_field_ends_with_a_file_that_lacks_its_last_newline)
+{
+    struct span about = span_text("state: moving\nfiles: 12\n");
+    struct span value;
+
+    about.len -= strlen("2\n");
+
+    ck_assert(aside_field(about, "files", &value));
+    ck_assert(span_is(value, "1"));
+}
+END_TEST
+
+/* Without the zxid of the new snapshot, the store cannot tell which files it replaces. */
+START_TEST(test_a_corrupt_about_file_moves_nothing)
+{
+    struct rig *rig = rig_make();
+    struct file_view view;
+    uint32_t files = 0;
+    char about[80];
+
+    rig_boot(rig);
+    write_alone(rig);
+    while (store_file_at(rig->store, files, &view)) {
+        files++;
+    }
+    rig_kill(rig);
+    snprintf(about, sizeof(about), "state: moving\nreplaced by: 0x?\nfiles: %u\n", files);
+    disk_put(rig->disk, DIR_DATA, ASIDE_PREFIX "1." ASIDE_ABOUT, span_text(about));
+
+    rig_boot(rig);
+
+    ck_assert_int_eq(store_state(rig->store), STORE_READY);
+    ck_assert_int_eq(history_last_zxid(&rig->history), ALONE_LAST);
+    rig_drop(rig);
+}
+END_TEST
+
 Suite *suite_store_aside(void)
 {
     Suite *suite = suite_create("store_aside");
@@ -218,6 +256,8 @@ Suite *suite_store_aside(void)
     tcase_add_test(tests, test_a_later_tree_survives_being_killed);
     tcase_add_test(tests, test_a_later_tree_survives_it_twice);
     tcase_add_test(tests, test_a_later_tree_survives_disk_errors);
+    tcase_add_test(tests, test_a_field_ends_with_a_file_that_lacks_its_last_newline);
+    tcase_add_test(tests, test_a_corrupt_about_file_moves_nothing);
     suite_add_tcase(suite, tests);
     return suite;
 }

@@ -147,6 +147,28 @@ START_TEST(test_no_missing_end_is_taken_for_a_torn_write)
 }
 END_TEST
 
+/* The mark lacks its last line, and only the name of the newest log shows the txn of epoch 2. */
+START_TEST(test_the_name_of_an_unreadable_log_raises_the_pledge)
+{
+    const struct store_mark mark = {.zxid = case_zxid(1, 3), .accepted = 2};
+    char line[MARK_LINE_MAX];
+
+    case_marked = true;
+    case_start(3);
+    case_restart();
+    rig_set_epoch(rig, 2);
+    case_append(1);
+    rig_kill(rig);
+    disk_put(rig->disk, DIR_DATA, MARK_FILE, span_make(line, mark_put(line, &mark)));
+    case_damage(DIR_LOG, LOG, 60);
+    case_damage(DIR_LOG, "log.200000001", 60);
+
+    rig_boot(rig);
+
+    expect_pledge(case_zxid(2, 1), "two corrupt logs");
+}
+END_TEST
+
 START_TEST(test_a_lone_server_refuses_and_says_where)
 {
     size_t before;
@@ -278,6 +300,7 @@ Suite *suite_store_mark(void)
     tests = case_add(suite, "damage");
     tcase_add_test(tests, test_no_damaged_byte_is_taken_for_a_torn_write);
     tcase_add_loop_test(tests, test_no_missing_end_is_taken_for_a_torn_write, 0, 2);
+    tcase_add_test(tests, test_the_name_of_an_unreadable_log_raises_the_pledge);
     tcase_add_test(tests, test_a_lone_server_refuses_and_says_where);
     tests = case_add(suite, "no damage");
     tcase_add_test(tests, test_a_torn_write_behind_the_mark_is_cut);

@@ -102,6 +102,29 @@ START_TEST(test_a_temporary_file_that_stays_prevents_no_start)
 }
 END_TEST
 
+/* On a full disk, only this removal may make room for the next write. */
+START_TEST(test_a_temporary_file_is_removed_without_a_write_after_an_error)
+{
+    case_start(3);
+    case_put(DIR_DATA, "snapshot.100000003.tmp", span_text("incomplete"));
+    fail_effect(FX_REMOVE, 1);
+    case_restart();
+    fail_effect(FX_APPEND, 1);
+    rig_append(rig);
+    rig_idle(rig);
+    ck_assert_int_eq(store_state(rig->store), STORE_FAILED);
+    ck_assert_ptr_nonnull(disk_find(rig->disk, DIR_DATA, "snapshot.100000003.tmp"));
+
+    fail_effect(FX_REPLACE, 1);
+    rig_begin(rig);
+    store_reload(rig->store, &rig->fx);
+    rig_end(rig);
+    rig_idle(rig);
+
+    ck_assert_ptr_null(disk_find(rig->disk, DIR_DATA, "snapshot.100000003.tmp"));
+}
+END_TEST
+
 START_TEST(test_a_failed_removal_still_stops_trunc_and_snap)
 {
     case_start(3);
@@ -128,6 +151,7 @@ Suite *suite_store_purge(void)
     tcase_add_test(tests, test_purge_keeps_what_recovery_needs);
     tcase_add_loop_test(tests, test_a_failed_purge_leaves_no_gap_and_is_repeated, 0, 8);
     tcase_add_test(tests, test_a_temporary_file_that_stays_prevents_no_start);
+    tcase_add_test(tests, test_a_temporary_file_is_removed_without_a_write_after_an_error);
     tcase_add_loop_test(tests, test_a_failed_removal_still_stops_trunc_and_snap, 0, 2);
     return suite;
 }

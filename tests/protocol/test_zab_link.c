@@ -1,5 +1,6 @@
 /* A leader with a slow link to one follower: the order of packets, and the deadlines. */
 #include "protocol/help_zab.h"
+#include "protocol/zab/zab_peer.h"
 
 #include <check.h>
 
@@ -128,23 +129,36 @@ static uint64_t end_step(void)
     return appended;
 }
 
-START_TEST(test_the_size_of_lag_files_is_reported)
+/* Like open_lagging, and 1:2 goes to a lag file. Returns the size of that file. */
+static uint64_t open_spilling(struct zab_spills *spills)
 {
-    struct zab_spills spills;
-    struct zab_peer_view view;
-    const struct zab_peer *peer = NULL;
-    uint64_t appended;
-
     open_lagging();
-    zab_spills_init(&spills, &bench.heap.mem, UINT64_C(1) << 56);
-    bench.leader.deps.spills = &spills;
+    zab_spills_init(spills, &bench.heap.mem, UINT64_C(1) << 56);
+    bench.leader.deps.spills = spills;
     bench.config.lag_memory_bytes = 1;
     end_step();
     ck_assert_int_eq(
         zab_leader_propose(&bench.leader, &bench.fx, bench_txn(&bench, zxid_make(1, 2))), ERR_OK);
     bench_say_packet(&bench, FAST, PACKET_ACK, zxid_make(1, 2));
     bench_sync(&bench);
-    appended = end_step();
+    return end_step();
+}
+
+static void close_spilling(struct zab_spills *spills)
+{
+    zab_leader_stop(&bench.leader, &bench.fx);
+    zab_spills_sweep(spills, &bench.fx, bench.now_us);
+    ck_assert(zab_spills_on_input(
+        spills, &bench.fx, &(struct input){.kind = IN_DONE, .done.tag = spills->remove_tag}));
+    bench_close(&bench);
+}
+
+START_TEST(test_the_size_of_lag_files_is_reported)
+{
+    struct zab_spills spills;
+    struct zab_peer_view view;
+    const struct zab_peer *peer = NULL;
+    uint64_t appended = open_spilling(&spills);
 
     ck_assert_uint_gt(appended, 0);
     for (int i = 0; i < 2; i++) {
@@ -152,10 +166,40 @@ START_TEST(test_the_size_of_lag_files_is_reported)
         zab_leader_view_peer(&bench.leader, peer, &view);
         ck_assert_uint_eq(view.file_bytes, view.sid == 1 ? appended : 0);
     }
-    zab_leader_stop(&bench.leader, &bench.fx);
-    zab_spills_sweep(&spills, &bench.fx, bench.now_us);
-    ck_assert(zab_spills_on_input(&spills, &bench.fx,
-                                  &(struct input){.kind = IN_DONE, .done.tag = spills.remove_tag}));
+    close_spilling(&spills);
+}
+END_TEST
+
+/* It can answer no ping, so only packets that leave its lag file show that it is alive. */
+START_TEST(test_a_stalled_learner_behind_a_fence_is_dropped)
+{
+    struct zab_spills spills;
+
+    ck_assert_uint_gt(open_spilling(&spills), 0);
+    zab_link_fence(&zab_peer_find(&bench.leader, SLOW)->wire);
+
+    for (int64_t i = 0; i < 2 * bench.config.sync_ticks + 2; i++) {
+        pass_half_tick();
+        answer_ping(FAST);
+        end_step();
+    }
+
+    ck_assert(!is_connected(SLOW) && is_connected(FAST));
+    close_spilling(&spills);
+}
+END_TEST
+
+START_TEST(test_only_a_learner_with_held_packets_lags)
+{
+    open_lagging();
+    end_step();
+
+    bench.now_us += tick_us();
+
+    ck_assert_uint_eq(
+        zab_lag_of(&bench.leader, zab_peer_find(&bench.leader, SLOW), bench.now_us).txns, 1);
+    ck_assert_uint_eq(
+        zab_lag_of(&bench.leader, zab_peer_find(&bench.leader, FAST), bench.now_us).txns, 0);
     bench_close(&bench);
 }
 END_TEST
@@ -274,6 +318,8 @@ Suite *suite_zab_link(void)
     tcase_add_loop_test(tcase, test_a_confirmation_without_refusals_keeps_its_place, 0, 2);
     tcase_add_test(tcase, test_a_leader_that_stops_sends_what_it_holds);
     tcase_add_test(tcase, test_the_size_of_lag_files_is_reported);
+    tcase_add_test(tcase, test_a_stalled_learner_behind_a_fence_is_dropped);
+    tcase_add_test(tcase, test_only_a_learner_with_held_packets_lags);
     tcase_add_test(tcase, test_a_long_transfer_lasts_until_it_stalls);
     tcase_add_test(tcase, test_progress_does_not_excuse_a_stalled_disk);
     tcase_add_test(tcase, test_a_trickling_learner_does_not_hold_up_a_new_leader);

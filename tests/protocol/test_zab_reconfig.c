@@ -562,6 +562,22 @@ START_TEST(test_a_malformed_configuration_is_never_logged)
 }
 END_TEST
 
+/* NEWLEADER's members are older than a logged change, so only their commit parses them. */
+START_TEST(test_no_change_is_logged_after_members_that_cannot_be_committed)
+{
+    follow(false);
+    hear_change(PACKET_PROPOSAL, FIRST SERVER(4), zxid_make(1, 3));
+    hear_newleader("server.1=nonsense\nversion=100000002");
+    ck_assert_int_ne(bench.learner.phase, LEARNER_LEFT);
+
+    hear_change(PACKET_PROPOSAL, FIRST, zxid_make(2, 1));
+
+    ck_assert_int_eq(bench.learner.left_why, REASON_LEADER_CONFIG_MALFORMED);
+    ck_assert_int_eq(history_last_zxid(&bench.history), zxid_make(1, 3));
+    bench_close(&bench);
+}
+END_TEST
+
 /* Apache's leader puts the last proposed members into NEWLEADER, even if they are still in
  * flight. */
 START_TEST(test_what_is_in_flight_is_not_committed_by_uptodate)
@@ -638,6 +654,7 @@ Suite *suite_zab_reconfig(void)
     tcase_add_test(learner, test_only_the_oldest_proposal_is_activated);
     tcase_add_test(learner, test_no_leader_brings_back_an_older_configuration);
     tcase_add_test(learner, test_a_malformed_configuration_is_never_logged);
+    tcase_add_test(learner, test_no_change_is_logged_after_members_that_cannot_be_committed);
     tcase_add_test(learner, test_what_is_in_flight_is_not_committed_by_uptodate);
     tcase_add_test(learner, test_a_leader_that_only_a_pending_change_names_is_kept);
     tcase_add_test(learner, test_uptodate_may_end_the_role);
