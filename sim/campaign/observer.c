@@ -157,7 +157,7 @@ static struct event_kind *kind_of_line(struct observer *observer, uint32_t proce
     struct passage *passage = &observer->passages[process % OBSERVED_MAX];
     const uint64_t now_us = sim_now(observer->run->sim);
     const bool continues =
-        passage->last_us != 0 && now_us <= passage->last_us + 1000 * BURST_GAP_MS;
+        passage->last_us != 0 && now_us <= passage->last_us + UINT64_C(1000) * BURST_GAP_MS;
     const uint64_t hash = hash_bytes(span_text(words), 0);
     uint64_t *bits = &observer->accompanying[hash / 64 % LINE_HASH_WORDS];
     struct event_kind *kind = find_kind(observer->learned, EVENT_LINE, words);

@@ -133,7 +133,7 @@ static uint64_t inject_late(struct dense *dense, enum pair_fault fault)
                      : fault == PAIR_FULL ? "full <focus> nth=1 late=#ms for 10ms"
                                           : "fail-fsync <focus> nth=1 late=#ms for 10ms",
                      late_ms);
-    return late_ms + 2 * BRIEF_MS;
+    return late_ms + UINT64_C(2) * BRIEF_MS;
 }
 
 static void trickle(struct dense *dense, const char *words, uint64_t count)
