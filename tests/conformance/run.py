@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the scenarios of the conformance suite against the guest in each language. README.md describes both.
+"""Runs the scenarios of the conformance suite against the guest in each language. README.md describes the suite.
 
 usage: run.py TERRARIUM [LANGUAGE...]
 """

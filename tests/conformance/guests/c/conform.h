@@ -1,4 +1,4 @@
-/* conform.h - the conformance guest in C. ../../README.md specifies it. */
+/* conform.h - the conformance guest in C. ../python/conform.py specifies it. */
 #ifndef CONFORM_H
 #define CONFORM_H
 

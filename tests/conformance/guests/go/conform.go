@@ -1,4 +1,4 @@
-// The conformance guest in Go. ../../README.md specifies it.
+// The conformance guest in Go. ../python/conform.py specifies it.
 package main
 
 import (

@@ -15,7 +15,7 @@ import terrarium.sim.TerrariumSim.Resigner;
 import terrarium.sim.TerrariumSim.Verdict;
 import terrarium.sim.TerrariumSim.Violation;
 
-/** The conformance guest in Java. ../../README.md specifies it. */
+/** The conformance guest in Java. ../python/conform.py specifies it. */
 public final class Conform extends TerrariumSim.Node {
     private static final List<String> FOLDERS = List.of("data", "log", "conf");
     private final Map<String, Long> store = new HashMap<>();

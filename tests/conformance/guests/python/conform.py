@@ -1,4 +1,4 @@
-"""The conformance guest in Python. ../../README.md specifies it."""
+"""The conformance guest in Python. It is the specification of those in the other languages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-//! The conformance guest in Rust. ../../../README.md specifies it.
+//! The conformance guest in Rust. ../../python/conform.py specifies it.
 
 use std::collections::{BTreeMap, HashSet};
 use std::env;
