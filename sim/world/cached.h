@@ -7,6 +7,9 @@
 /* Instead of SIM_SET_NEW: the name is a hard link to the file with the number in the status. The
  * mode of a special file includes its type, and a symbolic link's target follows its status. */
 #define SIM_SET_LINK 3u
+/* Instead of SIM_SET_LENGTH: an fallocate that could have extended the file, but ends within it, at
+ * WRITTEN_END. */
+#define SIM_SET_SPACE 4u
 
 /* The name of a file from O_TMPFILE begins like this. FX_REMOVE frees that name, after its last
  * close or its first link. */

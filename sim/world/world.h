@@ -214,11 +214,13 @@ struct sim_write {
     bool resizes;             /* it is also an entry of sim_cache.changes */
     bool allocates;           /* it needs a new length or new blocks */
     bool early;               /* it is written back as soon as names are */
+    bool zeroes_tail;         /* it is a truncation that zeroes its last page only in the cache */
     bool undone;              /* the power loss has taken that entry, that length or those blocks */
     uint64_t serial;          /* sim_cache.serial before it */
     uint64_t allocated;       /* the leading bytes that could be overwritten in place before it */
     struct sim_range written; /* what the program has written, without holes but with padding */
     uint64_t saved_length;    /* what a sync of a range has made durable right after it; else 0 */
+    uint64_t fallocate_end;   /* a length that ext4 has journaled for it; else 0 */
 };
 struct sim_file {
     enum file_dir dir;

@@ -300,6 +300,11 @@ else:
         for rules in 'ext4', 'posix', 'btrfs':
             expect(f'{rules}: {lines}', results(code, *lines, POWER, setup=f'disk c1 rules={rules}\n'),
                    [on_btrfs if rules == 'btrfs' else left])
+    for calls, on_xfs in (("os.truncate('a', 1)", 'oo'), ("os.truncate('a', 1); sync('a')", 'o0'),
+                          ("os.truncate('a', 1); dsync('o', 0)", 'o0')):
+        for rules, left in ('ext4', 'o0'), ('xfs', on_xfs):
+            expect(f'{rules}: {calls}', results(code, f"do {calls}; dsync('y', 8192)", POWER,
+                                                setup=f'disk c1 rules={rules}\n'), [f'{left} 00 y 8193'])
     torn = code + "\nput('a', 'o' * 8192), sync('a'), put('a', 'x', 4096), dsync('y', 0), put('a', 'z', 1)"
     expect('after tears', set(results(torn, *[POWER] * 30, setup='disk c1 rules=xfs tear=100%\n', words=('--seed', 1))),
            {f'{first} {second} 8192' for first in ('yo', 'yz') for second in ('oo', 'xo')})
@@ -343,6 +348,34 @@ def torn_lengths():
         expect(f'only possible lengths with {rules} {words}: {found}',
                all(found[name] <= lengths for name, (_, lengths) in files.items()), exact)
         check(all(len(lengths) > 1 for lengths in found.values()), f'nothing varies: {found}')
+
+
+def torn_shapes():
+    """Tears leave what real mounts have left, although independent sectors hardly ever do. Each file begins as o100."""
+    files = {
+        'prefix': ("put(name, 'a' * 9000, 100); put(name, 'b' * 9000, 9100)", 'o100 a9000'),
+        'one write': ("put(name, 'a' * 9000, 100); put(name, 'b' * 8192, 12288); put(name, 'c' * 9000, 100)",
+                      'o100 _12188 b8192'),
+        'pages': ("put(name, 'a' * 12188, 100)", 'o100 a3996 _4096 a4096'),
+        'late length': ("put(name, 'a' * 100, 100); put(name, 'b' * 50)", 'b50 o50'),
+        'early length and data': ("put(name, 'b' * 50); put(name, 'a' * 9000, 100)", 'b50 o50 _3996'),
+        'early length after a sync': ("dsync(name, 'a', 8192); put(name, 'b' * 9000, 8193)", 'o100 _8092 a1 _4095'),
+        'fallocate': ("put(name, 'a' * 9000, 100); os.posix_fallocate(os.open(name, 1), 0, 5000)", 'o100 _4900')}
+    code = f'''import itertools
+def dsync(name, text, offset):
+    os.pwrite(os.open(name, os.O_WRONLY | os.O_DSYNC), text.encode(), offset)
+for name in os.listdir():
+    content = itertools.groupby(open(name).read().replace(chr(0), '_'))
+    print(name[2:], *(letter + str(len(list(run))) for letter, run in content))
+    remove(name)
+files = {{f'{{copy:02}}{{name}}': calls for name, (calls, _) in {files!r}.items() for copy in range(30)}}
+for name in files:
+    put(name, 'o' * 100)
+os.sync()
+for name, calls in files.items():
+    exec(calls)'''
+    found = set(results(code, *[POWER] * 6, setup='disk c1 rules=ext4 sync=1us tear=100%\n', words=('--seed', 1)))
+    expect('the missing states', [name for name, (_, state) in files.items() if f'{name} {state}' not in found], [])
 
 
 def lost_pages():
@@ -545,4 +578,5 @@ def rename_without_fsync():
 
 main([sequences, random_losses, power_losses, order_of_losses, failed_fsyncs, full_disk, status, bypasses, limits,
       mappings, links, torn_lengths, lost_pages, writes_without_waiting, retried_fsync, rename_without_fsync,
-      file_systems, chosen_file_system, unnamed_files, exchanges, named_pipes, synced_ranges, late_errors])
+      file_systems, chosen_file_system, unnamed_files, exchanges, named_pipes, synced_ranges, late_errors,
+      torn_shapes])

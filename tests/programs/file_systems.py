@@ -33,11 +33,11 @@ ON_PARTS = ['write', 'dsync', 'osync', 'store', 'store-msync', 'msync', 'write-b
 CALLS = 4 * ['append', 'rename', 'fsync', 'write'] + 2 * ['fdatasync', 'dsync', 'sync-folder', 'exchange'] + [
     *ON_PARTS, 'rewrite', 'direct', 'direct-dsync', 'truncate', 'link', 'remove', 'mkdir', 'rmdir', 'chmod',
     'chown', 'rename-folder', 'unnamed', 'unnamed-fsync', 'symlink', 'mkfifo', 'syncfs']
-# The model has not reached the real outcomes of these sequences, which are left out. See results/README.md.
-KNOWN_GAPS = {('ext4', 101), ('ext4', 196), ('btrfs', 159), ('btrfs', 162)}
+# The model lacks the real outcomes of these sequences, which are left out. See "The disk" in the manual.
+KNOWN_GAPS = {('btrfs', 159)}
 # The rates of `disk`, and the number of power losses with them. The first row loses all that it can.
 ATTEMPTS = [(0, 0, 1), (0, 0, 1), (100, 0, 1), (30, 70, 15), (60, 0, 20),
-            *15 * [(30, 70, 50), (60, 0, 50), (50, 50, 50)]]
+            *20 * [(30, 70, 50), (0, 60, 50), (60, 0, 50), (0, 90, 50), (50, 50, 50)]]
 
 
 def random_call(choose, files, folders):

@@ -457,7 +457,11 @@ static int64_t file_reserve(struct thread *thread, struct node *node, uint64_t e
     if (end > node->status.reserved) {
         node->status.reserved = end;
     }
-    volume_resize(thread->kernel, node, length);
+    if (extends && length == node->status.length) {
+        volume_allocate(thread->kernel, node, end);
+    } else {
+        volume_resize(thread->kernel, node, length);
+    }
     return 0;
 }
 

@@ -606,6 +606,12 @@ void volume_resize(struct kernel *kernel, struct node *node, uint64_t length)
     volume_set_length(kernel, node, length, 0);
 }
 
+void volume_allocate(struct kernel *kernel, struct node *node, uint64_t end)
+{
+    volume_touch(kernel, node);
+    volume_emit_status(kernel, node, SIM_SET_SPACE, end);
+}
+
 /* Padding and repeated bytes are left out, so that scenarios see a log grow by its records. */
 void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, struct span bytes,
                   size_t same)

@@ -146,6 +146,8 @@ void volume_exchange(struct kernel *kernel, const struct place *one, const struc
 void volume_write(struct kernel *kernel, struct node *node, uint64_t offset, struct span bytes,
                   size_t same);
 void volume_resize(struct kernel *kernel, struct node *node, uint64_t length);
+/* An fallocate without FALLOC_FL_KEEP_SIZE has ended within the file. */
+void volume_allocate(struct kernel *kernel, struct node *node, uint64_t end);
 /* Its mode or owner has changed in the tmpfs, or its times in node->status. */
 void volume_set_status(struct kernel *kernel, struct node *node);
 /* Copy the mode and the owner of a real file. */

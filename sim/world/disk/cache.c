@@ -564,7 +564,10 @@ static void cache_set(struct sim *sim, struct sim_store *disk, const struct effe
         sim_entries_set_status(sim, disk, file, &status);
         return;
     }
-    if (effect->c == SIM_SET_LENGTH || file->size > 0) {
+    if (effect->c == SIM_SET_SPACE) {
+        cache_truncate(sim, file, effect->size);
+        journal_note_space(disk->cache, file, effect->WRITTEN_END);
+    } else if (effect->c == SIM_SET_LENGTH || file->size > 0) {
         const uint64_t length = cache_length(file);
 
         cache_truncate(sim, file, effect->size);
@@ -634,7 +637,8 @@ static void cache_tell_change(struct sim *sim, struct sim_process *p, const stru
     if (effect->kind == FX_REMOVE) {
         (void)sim_allow(sim, p, SIM_AT_REMOVE, effect);
     } else if (effect->kind == FX_TRUNCATE &&
-               (effect->c == SIM_SET_NEW || effect->c == SIM_SET_LENGTH)) {
+               (effect->c == SIM_SET_NEW || effect->c == SIM_SET_LENGTH ||
+                effect->c == SIM_SET_SPACE)) {
         (void)sim_allow(sim, p, SIM_AT_RESIZE, effect);
     }
 }

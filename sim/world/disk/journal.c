@@ -75,6 +75,8 @@ void journal_note_resize(struct sim *sim, struct sim_store *disk, struct sim_fil
         return;
     }
     write->resizes = true;
+    write->zeroes_tail = disk->cache->file_system == SIM_FS_XFS && write->truncates &&
+                         file->length % SIM_PAGE_BYTES != 0;
     write->allocated = allocated_bytes(file, length);
     if (file->length < file->inode->written_end) {
         file->inode->written_end = file->length;
@@ -84,6 +86,11 @@ void journal_note_resize(struct sim *sim, struct sim_store *disk, struct sim_fil
         journal_flush(file);
     }
     sim_entries_resize(sim, disk, file);
+}
+
+void journal_note_space(const struct sim_cache *cache, struct sim_file *file, uint64_t end)
+{
+    newest_write(file)->fallocate_end = cache->file_system == SIM_FS_EXT4 ? end : 0;
 }
 
 void journal_note_time(const struct sim_cache *cache, struct sim_file *file, int64_t now_ns)

@@ -28,6 +28,8 @@ void journal_note_write(const struct sim_cache *cache, struct sim_file *file, ui
 /* The same for a write that has only set the length. */
 void journal_note_resize(struct sim *sim, struct sim_store *disk, struct sim_file *file,
                          uint64_t length);
+/* The same for an fallocate up to `end`, which has not changed the length. */
+void journal_note_space(const struct sim_cache *cache, struct sim_file *file, uint64_t end);
 /* Linux begins to write the file back now. */
 void journal_flush(struct sim_file *file);
 /* Call this before a write sets the time of modification. */

@@ -32,6 +32,27 @@ struct loss_redo {
     uint64_t allocated;     /* as in struct sim_write */
     uint64_t unallocated;   /* so many of its last bytes have lost their place on the disk */
     uint64_t sequence, saved_length; /* its number in file->writes; as in struct sim_write */
+    struct sim_range written;        /* as in struct sim_write, like the next two */
+    uint64_t fallocate_end;
+    bool zeroes_tail;
+    bool tail_exposed; /* a later sync of a range has saved a greater length */
+};
+
+/* Which of a file's unsynced data has reached the disk. Independent sectors include the other
+ * shapes, but would hardly ever form one, although Linux leaves those most often. */
+enum tear_shape {
+    TEAR_NOTHING,
+    TEAR_SECTORS,  /* each sector has any of its versions */
+    TEAR_PAGES,    /* the same for each page */
+    TEAR_PREFIX,   /* all writes up to the chosen one, as after a write-back of the file */
+    TEAR_ONE_WRITE /* the pages of the chosen one, as after a direct write */
+};
+
+struct tear {
+    enum tear_shape shape;
+    uint64_t draw, count;     /* the number of writes */
+    uint64_t chosen;          /* the index of one of them */
+    struct sim_range written; /* by that one */
 };
 
 void sim_want_losses(struct sim *sim, struct sim_losses losses)
@@ -198,27 +219,69 @@ static void loss_redo(struct sim *sim, const struct sim_process *p, struct sim_f
     loss_write(sim, file, redo, 0, redo->len);
 }
 
-/* Do the part of the nth of `count` writes again that reached the disk. Each sector was last
- * written back after a number of writes that depends on `draw`, or by a sync of its range. With
- * `count` 0, only the latter has happened. */
-static void loss_redo_sectors(struct sim *sim, struct sim_file *file, struct loss_redo *redo,
-                              uint64_t draw, uint64_t nth, uint64_t count)
+static uint64_t loss_page_end(uint64_t length)
 {
-    /* A sync of a range often takes whole further pages along. */
-    const uint64_t unit =
-        file->inode->pages != NULL && hash_u64(draw, 0) % 2 == 0 ? SIM_PAGE_BYTES : DISK_SECTOR;
+    return (length + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
+}
 
+static struct tear loss_choose_tear(const struct loss_redo *redos, uint64_t count, uint64_t draw)
+{
+    /* The last two would keep all of a single write. */
+    static const enum tear_shape shapes[] = {TEAR_SECTORS, TEAR_SECTORS, TEAR_SECTORS,
+                                             TEAR_PAGES,   TEAR_PREFIX,  TEAR_ONE_WRITE};
+    const uint64_t chosen = hash_u64(draw, 1) % count;
+
+    return (struct tear){.shape = shapes[hash_u64(draw, 0) % (count > 1 ? 6 : 4)],
+                         .draw = draw,
+                         .count = count,
+                         .chosen = chosen,
+                         .written = redos[chosen].written};
+}
+
+/* The number of writes after which the sector at this offset was last written back. */
+static uint64_t loss_version(const struct tear *tear, uint64_t offset)
+{
+    switch (tear->shape) {
+    case TEAR_NOTHING:
+        break;
+    case TEAR_SECTORS:
+        return hash_u64(offset / DISK_SECTOR, tear->draw) % (tear->count + 1);
+    case TEAR_PAGES:
+        return hash_u64(offset / SIM_PAGE_BYTES, tear->draw) % (tear->count + 1);
+    case TEAR_PREFIX:
+        return tear->chosen + 1;
+    case TEAR_ONE_WRITE:
+        if (tear->written.from < loss_page_end(offset + 1) &&
+            offset < loss_page_end(tear->written.end)) {
+            return tear->chosen + 1;
+        }
+        break;
+    }
+    return 0;
+}
+
+/* Do the part of the nth write again that the tear or a sync of its range has saved. */
+static void loss_redo_sectors(struct sim *sim, struct sim_file *file, struct loss_redo *redo,
+                              const struct tear *tear, uint64_t nth)
+{
     for (uint64_t from = 0; from < redo->len;) {
-        uint64_t sector = (redo->offset + from) / unit;
-        uint64_t end = (sector + 1) * unit - redo->offset;
+        const uint64_t at = redo->offset + from;
+        const uint64_t end = MIN(from + DISK_SECTOR - at % DISK_SECTOR, redo->len);
 
-        end = MIN(end, redo->len);
-        if (nth < hash_u64(sector, draw) % (count + 1) ||
-            redo->sequence < ranges_page(file, redo->offset + from).saved) {
+        if (nth < loss_version(tear, at) || redo->sequence < ranges_page(file, at).saved) {
             loss_write(sim, file, redo, from, end);
         }
         from = end;
     }
+}
+
+/* The end of the bytes that a truncation leaves on the disk. */
+static uint64_t loss_truncated_end(const struct sim_file *file, const struct loss_redo *redo)
+{
+    return redo->zeroes_tail && redo->tail_exposed &&
+                   ranges_page(file, redo->offset).saved <= redo->sequence
+               ? loss_page_end(redo->offset)
+               : redo->offset;
 }
 
 /* The least length that covers the data that has survived. `length` is the one before `redos`.
@@ -235,22 +298,24 @@ static uint64_t loss_least_length(const struct sim_file *file, uint64_t length,
         end--;
     }
     for (uint64_t i = 0; i < count && length < end; i++) {
-        const uint64_t page_end = (end + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
+        const uint64_t page_end = loss_page_end(end);
 
         length = redos[i].len > 0 && page_end < redos[i].length ? page_end : redos[i].length;
     }
     return length;
 }
 
-/* ext4 journals the length of an append to its last block at once, without the data. Returns that
- * length after a random number of the writes. Source: Linux, ext4_da_should_update_i_disksize. */
+/* ext4 journals the length of an append to its last block at once, without the data, and the end
+ * of an fallocate too. Returns that length after a random number of the writes. Source: Linux,
+ * ext4_da_should_update_i_disksize and ext4_alloc_file_blocks. */
 static uint64_t loss_early_length(uint64_t length, const struct loss_redo *redos, uint64_t count,
                                   uint64_t draw)
 {
-    const uint64_t block_end = (length + SIM_PAGE_BYTES - 1) / SIM_PAGE_BYTES * SIM_PAGE_BYTES;
+    const uint64_t block_end = loss_page_end(length);
 
     for (uint64_t i = 0; i < count && i <= draw % count && !redos[i].undone; i++) {
-        length = MIN(redos[i].length, block_end);
+        length = MAX(length, MIN(redos[i].length, block_end));
+        length = MAX(length, redos[i].fallocate_end);
     }
     return length;
 }
@@ -297,13 +362,14 @@ static uint64_t loss_count_committed(const struct loss_redo *redos, uint64_t cou
 /* A sync of a range also saves the truncations before it. Returns true if there was one. */
 static bool loss_commit_ranges(struct loss_redo *redos, uint64_t count)
 {
-    bool synced = false;
+    uint64_t saved = 0;
 
     for (uint64_t i = count; i-- > 0;) {
-        synced = synced || redos[i].saved_length > 0;
-        redos[i].committed = redos[i].committed || (synced && redos[i].truncates);
+        saved = MAX(saved, redos[i].saved_length);
+        redos[i].committed = redos[i].committed || (saved > 0 && redos[i].truncates);
+        redos[i].tail_exposed = saved > redos[i].length;
     }
-    return synced;
+    return saved > 0;
 }
 
 /* The length that those syncs have saved, as far as no later one of the writes has cut it. */
@@ -320,6 +386,29 @@ static uint64_t loss_saved_length(const struct loss_redo *redos, uint64_t count)
     return length;
 }
 
+/* Data reaches the disk before the journal has its length, so overwrites can survive without an
+ * append to the same sector. Undoes the lengths from a random write on, after the last truncation.
+ * `length` is the one before `redos`. */
+static void loss_undo_lengths(uint64_t length, struct loss_redo *redos, uint64_t count,
+                              uint64_t draw)
+{
+    const uint64_t saved = loss_saved_length(redos, count);
+    uint64_t first = count;
+
+    while (first > 0 && !redos[first - 1].truncates && !redos[first - 1].committed) {
+        first--;
+    }
+    if (first == count) {
+        return;
+    }
+    first += draw % (count - first);
+    length = first == 0 ? length : redos[first - 1].length;
+    if (!redos[first].undone) {
+        redos[first].undone = true;
+        redos[first].allocated = saved > length ? loss_page_end(saved) : length;
+    }
+}
+
 /* The same as loss_redo_sectors for all writes to a file of a program. Nothing survives a lost
  * truncation, because the later data went to other blocks. */
 static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct sim_file *file,
@@ -333,10 +422,19 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
     uint64_t done = 0;
     const bool has_ranges = loss_commit_ranges(redos, count);
     const uint64_t reached = keep || tear ? count : loss_count_committed(redos, count);
-    const bool only_length = tear && loss_has_early_length(p->disk.cache, redos, count) &&
-                             sim_draw_more(draw, DRAW_TEAR_HOW) % 4 == 0;
-    const bool shortened = loss_unallocate(redos, count);
+    /* A torn file's length: 0 early, 1 the newest, 2 the least for its data, 3 even less. */
+    const uint64_t how = sim_draw_more(draw, DRAW_TEAR_HOW) % 4;
+    const uint64_t at = sim_draw_more(draw, DRAW_TEAR_AT);
+    const bool early = tear && how == 0 && loss_has_early_length(p->disk.cache, redos, count);
+    struct tear torn = tear ? loss_choose_tear(redos, count, draw) : (struct tear){0};
+    bool shortened;
 
+    if (torn.shape == TEAR_SECTORS) { /* surviving sectors would mostly hide an early length */
+        torn.shape = early ? TEAR_NOTHING : TEAR_SECTORS;
+    } else if (tear && how == 3) {
+        loss_undo_lengths(length, redos, count, at);
+    }
+    shortened = loss_unallocate(redos, count);
     for (; done < reached; done++) {
         struct loss_redo *redo = &redos[done];
 
@@ -348,24 +446,23 @@ static void loss_redo_cache(struct sim *sim, const struct sim_process *p, struct
             redo->kept = redo->len;
             uncut = done + 1;
             length = redo->length;
-            sim_file_resize(sim, file, MIN(file->size, redo->offset));
+            sim_file_resize(sim, file,
+                            MIN(file->size, keep ? redo->offset : loss_truncated_end(file, redo)));
         } else if (keep) {
             loss_write(sim, file, redo, 0, redo->len);
         } else {
-            loss_redo_sectors(sim, file, redo, draw, done, tear && !only_length ? count : 0);
+            loss_redo_sectors(sim, file, redo, &torn, done);
         }
     }
-    if (done < count || shortened || (has_ranges && !keep && !tear) ||
-        (tear && sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0)) {
+    if (done < count || shortened || (has_ranges && !keep && !tear) || (tear && how % 2 == 0)) {
+        const uint64_t saved = loss_saved_length(redos, done);
+
         if (journal_is_posix(p->disk.cache) || p->disk.cache->rules.any_torn_length) {
-            file->length =
-                MAX(uncut > 0 ? 0 : file->durable_length, loss_saved_length(redos, done));
+            file->length = MAX(uncut > 0 ? 0 : file->durable_length, saved);
         } else {
-            file->length = only_length
-                               ? loss_early_length(length, redos + uncut, done - uncut,
-                                                   sim_draw_more(draw, DRAW_TEAR_AT))
-                               : loss_least_length(file, length, redos + uncut, done - uncut);
-            file->length = MAX(file->length, loss_saved_length(redos, done));
+            length = MAX(saved, loss_least_length(file, length, redos + uncut, done - uncut));
+            file->length =
+                early ? loss_early_length(length, redos + uncut, done - uncut, at) : length;
             sim_file_resize(sim, file, MIN(file->size, file->length));
         }
         sim_cache_revert(file, done < count ? redos[done].modified_ns : redos[0].modified_ns);
@@ -437,7 +534,10 @@ static void loss_power_file(struct sim *sim, const struct sim_process *p, struct
                                                   !write->overwrites && write->len > 0,
                                    .allocated = write->allocated,
                                    .sequence = file->writes.head + i - 1,
-                                   .saved_length = write->saved_length};
+                                   .saved_length = write->saved_length,
+                                   .written = write->written,
+                                   .fallocate_end = write->fallocate_end,
+                                   .zeroes_tail = write->zeroes_tail};
         if (!write->truncates && write->len > 0) {
             redo->bytes = sim_get(sim, write->len);
             memcpy(redo->bytes, file->at + write->offset, write->len);

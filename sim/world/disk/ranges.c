@@ -106,7 +106,7 @@ static bool oldest_is_saved(const struct sim_file *file, uint64_t length)
     const struct sim_write *write = ring_at(&file->writes, 0);
 
     if (write->truncates || write->resizes) { /* the sync has committed it */
-        return true;
+        return !write->zeroes_tail || ranges_page(file, write->offset).saved > file->writes.head;
     }
     for (uint64_t at = write->offset; at < write->offset + write->len;
          at += SIM_PAGE_BYTES - at % SIM_PAGE_BYTES) {
