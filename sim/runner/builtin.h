@@ -54,6 +54,8 @@ uint64_t guest_disturbed_us(const struct guest_run *run);
 /* Like guest_calm_us, for all but the `failed` servers. It is 0 if their wall clocks were set
  * apart. */
 uint64_t guest_calm_without_us(struct guest_run *run, const struct guest_set *failed);
+/* Is a `hold ... lasting` in effect? See SCN_NOTICE_MINUTES. */
+bool guest_has_lasting_hold(const struct guest_run *run);
 /* The service has served each kind of operation while as many servers had failed as it survives. */
 void guest_count_survival(struct guest_run *run);
 /* Instead, it has served other operations then, but none with this verb. */

@@ -46,6 +46,12 @@ static const struct guest_param verb_half_open[] = {
      .flags = GUEST_OPTIONAL,
      .help = "notify only the second side"},
 };
+static const struct guest_param verb_hold[] = {
+    {.name = "lasting",
+     .kind = GUEST_FLAG,
+     .flags = GUEST_OPTIONAL,
+     .help = "progress is owed again 10 minutes after the last fault"},
+};
 static const struct guest_param verb_crash[] = {
     [SCN_CRASH_DISK] = {.name = "disk",
                         .kind = GUEST_CHOICE,
@@ -248,10 +254,12 @@ const struct scn_verb scn_verbs[] = {
      .area = SCN_AREA_NETWORK,
      .scope = SCN_SCOPE_LINK,
      .can_end = true,
+     PARAMS(verb_hold),
      .impacts = IMPACT(HELD),
      .kind = "hold",
      .not_live = LIVE_NETWORK,
-     .help = "stall the existing connections from {1} {->} {2}; new connections work"},
+     .help = "stall the existing connections from {1} {->} {2}; new connections work[, and "
+             "must replace them{lasting}]"},
     {.name = "drop",
      .fault = SCN_DROP,
      .area = SCN_AREA_NETWORK,

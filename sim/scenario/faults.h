@@ -134,6 +134,11 @@ enum {
 enum {
     SCN_STRAGGLERS_BY = 1 /* of `late` and `dup`, after the rate */
 };
+
+/* While a `hold ... lasting` is in effect, the calm begins so long after the last fault, which may
+ * be the first occasion to use an idle connection. That is ample for heartbeats, timeouts of
+ * requests and a configured keepalive. Linux by itself gives up only after 15 minutes. */
+#define SCN_NOTICE_MINUTES 10u
 enum scn_crash_param {
     SCN_CRASH_DISK,
     SCN_CRASH_KIND,

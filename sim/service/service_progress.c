@@ -164,7 +164,7 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
                                 const struct service_streak *streak, struct span problem)
 {
     const struct guest_set failed = survived_failures(run);
-    char buffer[400];
+    char buffer[460];
     struct text why;
 
     text_init(&why, buffer, sizeof(buffer));
@@ -175,6 +175,9 @@ static void report_unresponsive(struct guest_run *run, const struct service_task
     put_faults(run, &failed, &why);
     text_str(&why, " since ");
     scenario_print_time(&why, (int64_t)(streak->calm_from_us / 1000 * 1000));
+    if (guest_has_lasting_hold(run)) {
+        text_format(&why, ", after %u minutes to replace the held connections", SCN_NOTICE_MINUTES);
+    }
     text_str(&why, guest_has_mixed_versions(run) ? "; the versions are mixed" : "");
     text_str(&why, "; its last operation was ");
     service_put_request(run, &why, task);

@@ -177,7 +177,7 @@ programs_test(inside simulation 8 inside.py in_c in_python client_cores listenin
 programs_test(inside.languages programs 30 inside.py in_go in_java rust_frames)
 programs_test(verdicts simulation 30 designs.py)
 programs_test(dense simulation 30 dense.py)
-programs_test(aimed simulation 15 aimed.py)
+programs_test(aimed simulation 30 aimed.py)
 programs_test(timers simulation 15 timers.py)
 programs_test(blind_spots simulation 20 blind_spots.py)
 programs_test(recovery simulation 15 recovery.py)

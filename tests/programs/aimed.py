@@ -38,6 +38,11 @@ def store():
     return '--program', 'node=./store {id} {data}', '--program', 'client=./store'
 
 
+def python_service(server):
+    return ('--program', f'node={PYTHON} -IS {HERE}/clients/{server}',
+            '--program', f'client={PYTHON} -IS {HERE}/clients/service.py client')
+
+
 def search(*words):
     return objects(sim('fuzz', 'base.scn', *words, '--json'))[-1]['search']
 
@@ -128,6 +133,46 @@ def after_errors():
     expect('late errors with a restart', set(late) & set(restarts), set())
 
 
+def growth():
+    """The file is extended only for more keys than other worlds have."""
+    def fuzz(mode, seed, *words, code=0):
+        return sim('fuzz', 'base.scn', *python_service(f'slots.py {{data}} {mode}'), '--profile', 'crash', '--plain',
+                   '--seeds', seed, *words, code=code)
+
+    Path('base.scn').write_text('cluster programs nodes=1 service=kv\n')
+    found = next((seed for seed in range(14, 100, 16) if 'too short' in fuzz('buggy', seed, code=(0, 1))), None)
+    check(found, 'no world with growth has found the bug')
+    fuzz('correct', found)
+    check('keys=64' not in fuzz('correct', found, '--print', '--omit', 'growth'), '--omit must remove the growth')
+
+
+def lasting_hold():
+    def fuzz(mode, *words, code=0):
+        return sim('fuzz', 'base.scn', *python_service(f'majority.py {{name}} {mode}'), '--profile', 'network',
+                   '--plain', '--seeds', 4, *words, code=code)
+
+    Path('base.scn').write_text('cluster programs service=g-set survives=1 recovery=10s\n')
+    expect_text('the finding', fuzz('keeps', code=1), r'after\s+10\s+minutes\s+to\s+replace')
+    fuzz('redials')
+    fuzz('user-timeout')
+    fuzz('keeps', '--omit', 'lasting-hold')
+    check('lasting\n' not in fuzz('keeps', '--print', '--omit', 'hold'), '--omit hold must remove it too')
+
+
+def time_to_notice():
+    """Linux gives up on these connections after 15 minutes."""
+    def run(lines, recovery='10s', code=0):
+        Path('test.scn').write_text(f'cluster programs service=g-set survives=1 recovery={recovery}\n'
+                                    f'workload clients=1 every=10s route=leader\nat 0s c1 add 1 via=n2\n'
+                                    f'at 1s c1 add 2 via=n3\nat 30s crash n1\n{lines}\nrun 17m\n')
+        return sim('run', 'test.scn', *python_service('majority.py {name} keeps'), code=code)
+
+    expect_text('a later fault', run('at 40s hold n2 <-> n3 lasting\nat 2m break n1 <-> c1', code=1),
+                r'since (720s|12m), after 10 minutes')
+    run('at 40s hold n2 <-> n3 lasting', recovery='6m')
+    run('at 40s hold n2 <-> n3\n hold n2 <-> n3 lasting')
+
+
 def walk():
     """n1 has all data, so the calibration measures a failover only if another node claims to lead."""
     Path('base.scn').write_text('cluster programs service=kv survives=1 leader=leads\n')
@@ -190,4 +235,4 @@ def flood():
 
 
 main([file_events, pairs, even_coverage, stack_traces, lines_come_last, trickle, own_workload, walk, costly_starts,
-      large_values, cached_calibration, flood, after_errors])
+      large_values, cached_calibration, flood, after_errors, growth, lasting_hold, time_to_notice])

@@ -125,6 +125,7 @@ static uint64_t calm_us(const struct run *run, uint64_t since_us, bool exits_cou
         }
         since_us = later(since_us, sim_glitch_us(run->sim, p));
     }
+    since_us += guest_has_lasting_hold(run->guest_run) ? SCN_NOTICE_MINUTES * 60000000ull : 0;
     return run_link_is_well(run, failed) && now_us > since_us ? now_us - since_us : 0;
 }
 

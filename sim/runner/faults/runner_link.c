@@ -1,6 +1,7 @@
 #include "sim/runner/faults/runner_link.h"
 
 #include "base/ensure.h"
+#include "sim/runner/builtin.h"
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/faults/faults_in.h"
@@ -16,6 +17,7 @@
 struct direction {
     struct sim_link base; /* without faults */
     uint32_t cuts, holds; /* that are active */
+    bool lasting;         /* all those holds have that flag */
     uint32_t healed_by;   /* the number of its last heal */
     uint64_t touched_us;  /* when a fault last began or ended here */
     uint64_t cut_changed_us;
@@ -105,13 +107,20 @@ bool run_link_is_silenced(const struct run *run, uint32_t from, uint32_t to)
     return sim_get_dial_path(run->sim, from, to).proxy == SIM_PROXY_SILENT;
 }
 
+static bool is_held_for_good(const struct run *run, uint32_t from, uint32_t to)
+{
+    return direction_of(run, from, to)->holds > 0 && direction_of(run, from, to)->lasting;
+}
+
+/* A lasting hold does not count, because the system can replace its connections. */
 static bool link_is_unwell(const struct run *run, uint32_t from, uint32_t to)
 {
     const struct sim_link *base = &direction_of(run, from, to)->base;
     struct sim_link link;
 
     sim_get_link(run->sim, from, to, &link);
-    return link.cut != base->cut || link.stall != base->stall ||
+    return link.cut != base->cut ||
+           (link.stall != base->stall && !is_held_for_good(run, from, to)) ||
            link.delay_max_us != base->delay_max_us || link.lose_ppm != base->lose_ppm ||
            link.reset_ppm != base->reset_ppm || link.late_ppm != base->late_ppm ||
            link.kib_s != base->kib_s || link.lookup_max_us != base->lookup_max_us ||
@@ -128,11 +137,11 @@ static bool link_has_fault(const struct run *run, uint32_t from, uint32_t to)
     struct sim_link link;
 
     sim_get_link(run->sim, from, to, &link);
-    return link_is_unwell(run, from, to) || link.delay_min_us != base->delay_min_us ||
-           link.double_ppm != base->double_ppm || link.reorder_ppm != base->reorder_ppm ||
-           link.chop_ppm != base->chop_ppm || link.dead != base->dead ||
-           sim_is_rerouted(run->sim, from, to) || path.proxy != SIM_PROXY_NONE ||
-           path.round_trips != 0;
+    return link_is_unwell(run, from, to) || link.stall != base->stall ||
+           link.delay_min_us != base->delay_min_us || link.double_ppm != base->double_ppm ||
+           link.reorder_ppm != base->reorder_ppm || link.chop_ppm != base->chop_ppm ||
+           link.dead != base->dead || sim_is_rerouted(run->sim, from, to) ||
+           path.proxy != SIM_PROXY_NONE || path.round_trips != 0;
 }
 
 /* A `heal` of an intact link is no fault of that link. */
@@ -169,6 +178,9 @@ static void link_set(struct run *run, uint32_t from, uint32_t to, enum scn_fault
         break;
     case SCN_HOLD:
         link.stall = true;
+        direction_of(run, from, to)->lasting =
+            args[0].given &&
+            (direction_of(run, from, to)->holds == 0 || is_held_for_good(run, from, to));
         direction_of(run, from, to)->holds++;
         break;
     case SCN_DELAY:
@@ -625,6 +637,20 @@ bool run_link_is_well(const struct run *run, const struct guest_set *ignored)
         }
     }
     return true;
+}
+
+bool guest_has_lasting_hold(const struct guest_run *guest_run)
+{
+    const struct run *run = run_of(guest_run);
+
+    for (uint32_t from = 0; run->links->directions != NULL && from < run->process_count; from++) {
+        for (uint32_t to = 0; to < run->process_count; to++) {
+            if (is_held_for_good(run, from, to)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 struct guest_set run_cut_servers(const struct run *run, uint32_t process)

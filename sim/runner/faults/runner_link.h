@@ -18,7 +18,7 @@ void run_touch_link(struct run *run, uint32_t from, uint32_t to);
 uint64_t run_link_touched_us(const struct run *run, uint32_t from, uint32_t to);
 /* Just after the last `heal` of all links; 0 if there was none. */
 uint64_t run_healed_before_us(const struct run *run);
-/* Is every link as it was at the start, except those of the `ignored` processes? */
+/* Is every link as it was at the start, except for lasting holds and the `ignored` processes? */
 bool run_link_is_well(const struct run *run, const struct guest_set *ignored);
 /* Do new connections in this direction lead through a silent proxy? */
 bool run_link_is_silenced(const struct run *run, uint32_t from, uint32_t to);

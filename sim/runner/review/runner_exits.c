@@ -76,7 +76,8 @@ static bool has_excuse(const struct run *run, uint32_t process)
     return is_damaged(run, process) ||
            (evidence_faults(run_evidence(run)) > 0 &&
             (run_disturbed_us(run) > run->processes[process].started_us ||
-             !run_link_is_well(run, &(struct guest_set){0})));
+             !run_link_is_well(run, &(struct guest_set){0}) ||
+             guest_has_lasting_hold(run->guest_run)));
 }
 
 void run_note_death(struct run *run, uint32_t process, struct span how)

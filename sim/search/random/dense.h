@@ -36,6 +36,8 @@ static inline bool dense_one_in(struct dense *dense, uint64_t count)
 /* ---- dense_waits.c ---- */
 
 void dense_focus_on_client(struct dense *dense);
+/* The focus becomes a new name, which the next event must bind. */
+void dense_name_victim(struct dense *dense);
 
 /* A time that is short compared to a failover, and one that is about as long or longer. */
 uint64_t dense_draw_moment(struct dense *dense);
@@ -50,8 +52,9 @@ void dense_await_writes(struct dense *dense, uint64_t writes, uint64_t limit_ms)
 /* Wait until the service has acknowledged up to so many writes. If it `must`, the line waits for so
  * long that the check `responsive` fails first. */
 void dense_await_progress(struct dense *dense, uint64_t writes, bool must);
-/* Wait until each kind of operation has succeeded, or `responsive` has failed. */
-void dense_await_survival(struct dense *dense);
+/* Wait until each kind of operation has succeeded, or `responsive` has failed. That check is
+ * suspended for `excused_ms`. */
+void dense_await_survival(struct dense *dense, uint64_t excused_ms);
 /* The same for the operations of `trickle`. */
 void dense_await_trickle(struct dense *dense);
 /* The same for the operations that have failed, before a restart repairs their cause. */
@@ -120,10 +123,14 @@ void dense_put_episode(struct dense *dense);
 void dense_put_same_leader(struct dense *dense, bool survivable);
 /* As many nodes fail as the service survives, until it has made progress. */
 void dense_put_survival(struct dense *dense);
+/* The same, while the connections of one of the other nodes stay silent. */
+void dense_put_lasting_hold(struct dense *dense);
 
 /* ---- dense_aimed.c: the server that is hit becomes the focus ---- */
 
 void dense_put_aimed_episode(struct dense *dense, struct pair pair);
+/* For a world that begins without data. */
+void dense_put_growth_episode(struct dense *dense);
 
 /* ---- dense_walk.c ---- */
 

@@ -27,7 +27,7 @@ static uint64_t command_ms(const struct dense *dense)
 static void await_service(struct dense *dense)
 {
     if (dense->has_workload) {
-        dense_await_survival(dense);
+        dense_await_survival(dense, 0);
         dense->expected_ms += dense->failover_ms;
     } else {
         dense_wait(dense, dense_draw_outage(dense));

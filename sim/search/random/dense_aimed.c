@@ -1,11 +1,12 @@
-/* dense_aimed.c - the episode that provokes one kind of event, and injects one fault at it. */
+/* dense_aimed.c - the episodes that provoke one kind of event, and inject one fault at it. */
 #include "sim/search/random/dense.h"
 #include "sim/service.h"
 
-#define KEYS_MOST   31u /* of a generated workload */
-#define FIRST_CALLS 4u
-#define BRIEF_MS    10u
-#define EARLY_MS    150u /* a server has such an event after a restart, whatever it has missed */
+#define KEYS_MOST     31u /* of the workload of an aimed world */
+#define FIRST_CALLS   4u
+#define GROWTH_WRITES 8u
+#define BRIEF_MS      10u
+#define EARLY_MS      150u /* a server has such an event after a restart, whatever it has missed */
 
 /* ---- provoking the event ---- */
 
@@ -219,5 +220,45 @@ void dense_put_aimed_episode(struct dense *dense, struct pair pair)
         while (++trigger.nth <= FIRST_CALLS && trigger.nth <= seen->count / seen->bursts) {
             put_attempt(dense, pair, &trigger, phase);
         }
+    }
+}
+
+/* ---- files that grow ---- */
+
+/* The calibration has too little data to show these events. A file grows by a write at its end, or
+ * seldom and in large steps by a new size. The program has got from there to its sync by the next
+ * line. */
+static void hit_growth(struct dense *dense)
+{
+    const uint64_t kind = draws_below(&dense->world->draws, 8);
+    const bool tears = dense_one_in(dense, 2) && random_has(dense->world, BIT(TEAR));
+
+    dense_name_victim(dense);
+    if (kind == 0 && random_has(dense->world, BIT(DISK_FULL))) {
+        dense_await_soon(dense, "before all as <focus> resizes *");
+        (void)dense_put_fault(dense, USE_PAIRED, BIT(DISK_FULL), BRIEF_MS);
+        return;
+    }
+    dense_await_soon(dense,
+                     kind < 6 ? "on all as <focus> resizes *" : "on all as <focus> appends *");
+    dense_wait(dense, 0);
+    /* A torn write can separate the size from the data, but that takes several attempts. */
+    (void)dense_put_fault(dense, USE_PAIRED, tears ? BIT(TEAR) : KINDS_CRASH, BRIEF_MS);
+}
+
+/* Only reads wait for the restart, so the next episode can hit a lost step of growth again. */
+void dense_put_growth_episode(struct dense *dense)
+{
+    dense_rush(dense, GROWTH_WRITES);
+    hit_growth(dense);
+    if (dense_can_trickle(dense)) {
+        trickle(dense, "trickle reads=#", 1);
+    }
+    dense_wait(dense, UINT64_C(2) * BRIEF_MS);
+    dense_end_outage(dense, (struct outage){.kinds = BIT(CRASH)}, span_text("all"));
+    if (dense_can_trickle(dense)) {
+        dense_await_trickle(dense);
+    } else {
+        dense_await_progress(dense, 1, false);
     }
 }

@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "base/bits.h"
 #include "base/minmax.h"
+#include "sim/scenario/faults.h"
 
 #define SIDE_MAX      28u /* two lists of so many servers fit into one line */
 #define SURVIVALS_MAX 5u  /* each of these outages may last a failover */
@@ -304,12 +305,31 @@ void dense_put_survival(struct dense *dense)
         dense_wait(dense, 0);
         focus_on(dense, &cast, failed);
         outage = dense_begin_outage(dense, true);
-        dense_await_survival(dense);
+        dense_await_survival(dense, 0);
         dense_wait(dense, 0);
         dense_end_outage(dense, outage, world->focus);
         spared &= ~failed;
         failed = spared == 0 ? 0 : random_some_of(world, spared, bits_count(failed));
     }
+}
+
+/* As behind a firewall that has lost its state, no reset tells either end. The nodes of the last
+ * outage first get time to connect. Clients are spared, because they are not under test. */
+void dense_put_lasting_hold(struct dense *dense)
+{
+    struct cast cast = choose_cast(dense->world, true);
+    struct outage outage;
+
+    dense_wait(dense, dense_draw_outage(dense));
+    focus_on(dense, &cast, cast.pivot);
+    dense_put_action(dense, "hold <focus> -> all lasting", 0);
+    dense_put_action(dense, "hold all -> <focus> lasting", 0);
+    focus_on(dense, &cast, cast.sides[0]);
+    outage = dense_begin_outage(dense, true);
+    dense_await_survival(dense, SCN_NOTICE_MINUTES * UINT64_C(60000));
+    dense_wait(dense, 0);
+    outage.kinds |= BIT(CUT); /* so that the links are healed */
+    dense_end_outage(dense, outage, span_text("all"));
 }
 
 /* ---- one leader after another ---- */

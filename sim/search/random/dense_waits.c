@@ -80,9 +80,9 @@ void dense_await_progress(struct dense *dense, uint64_t writes, bool must)
         (dense->world->servers > 1 ? dense->failover_ms / 2 : 0) + writes * dense->write_ms;
 }
 
-void dense_await_survival(struct dense *dense)
+void dense_await_survival(struct dense *dense, uint64_t excused_ms)
 {
-    const uint64_t limit_ms = JUDGED_RECOVERIES * dense->world->recovery_ms;
+    const uint64_t limit_ms = excused_ms + JUDGED_RECOVERIES * dense->world->recovery_ms;
 
     dense_end_line(dense);
     (void)random_put_if(dense->world, 0, "within #ms await progressed writes=2 each=1\n",
@@ -250,7 +250,7 @@ static void put_trigger(struct dense *dense, const char *role, const struct trig
     }
 }
 
-static void name_victim(struct dense *dense)
+void dense_name_victim(struct dense *dense)
 {
     struct text name;
 
@@ -342,7 +342,7 @@ void dense_await_any_event(struct dense *dense, enum event_phase phase)
         dense_wait(dense, steady ? 0 : dense_draw_outage(dense));
         return;
     }
-    name_victim(dense);
+    dense_name_victim(dense);
     put_trigger(dense, trigger.actor == ACTOR_SUBJECT ? "leader as <focus> " : "all as <focus> ",
                 &trigger, phase);
 }
@@ -383,7 +383,7 @@ void dense_await_election(struct dense *dense)
         dense_await_any_event(dense, PHASE_FAILOVER);
         return;
     }
-    name_victim(dense);
+    dense_name_victim(dense);
     dense->at_file = false;
     dense_end_line(dense);
     random_put(world, prints ? "on all as <focus> prints \"" : "on all as <focus> ");

@@ -21,6 +21,8 @@
 #define OWN_WRITE_MS       250u    /* assumed for the workload of the user's file */
 #define WALK_EPISODES      14u
 #define OPERATOR_EPISODES  12u
+#define GROWTH_EPISODES    24u
+#define HOLD_TURN          4u /* of the seeds; its worlds are short */
 #define PAIRS_SHORT        7u /* they take about LENGTH_TESTS_MS */
 #define UNUSUAL_PAIRS      4u
 #define PACE_OPERATOR      6u
@@ -67,6 +69,8 @@ kind_set random_dense_kinds(struct world *world, kind_set all)
     if (world->style != STYLE_MIXED) {
         kinds = BIT(EPISODE) | KINDS_CALM;
     }
+    kinds |= world->style == STYLE_GROWTH ? BIT(GROWTH) : 0;
+    kinds |= world->ask->seed % STYLE_CYCLE == HOLD_TURN ? BIT(LASTING_HOLD) : 0;
     /* A restart repairs whatever an action has left behind in memory. */
     if (world->style == STYLE_OPERATOR && (all & BIT(CUT)) != 0 && draws_one_in(&world->draws, 2)) {
         kinds = BIT(EPISODE) | BIT(EVENT) | BIT(CUT) | BIT(PAUSE);
@@ -183,9 +187,10 @@ void random_write_dense_workload(struct world *world, const char *line)
                               : NUMBERS(clients, plan.failover_ms * clients / plan.operations + 1));
     random_put(world, own_options != NULL ? own_options : "");
     if (own_options == NULL && strstr(line, " keys=") != NULL) {
-        random_put(world, fixed                         ? " keys=4"
-                          : world->style == STYLE_MIXED ? " keys=[1..31]"
-                                                        : " keys=[24..31]");
+        random_put(world, fixed                          ? " keys=4"
+                          : world->style == STYLE_MIXED  ? " keys=[1..31]"
+                          : world->style == STYLE_GROWTH ? " keys=64"
+                                                         : " keys=[24..31]");
     }
     if (own_options == NULL && strstr(line, " reads=") != NULL) {
         random_put(world, fixed ? " reads=20%" : " reads=[20|35|50]%");
@@ -247,8 +252,9 @@ void random_add_load(struct world *world)
         draws_put_u64(&world->workload, draws_between(&world->draws, 1000, 2500));
         return;
     }
-    if (!may_add_writes(world) || (world->form == FORM_DENSE &&
-                                   (measured_ms(world) == 0 || draws_one_in(&world->draws, 5)))) {
+    if (!may_add_writes(world) || world->style == STYLE_GROWTH ||
+        (world->form == FORM_DENSE &&
+         (measured_ms(world) == 0 || draws_one_in(&world->draws, 5)))) {
         return;
     }
     draws_put(&world->workload, " load=");
@@ -360,6 +366,18 @@ static void put_walk(struct dense *dense, const struct plan *plan)
     dense_end_walk(dense);
 }
 
+static void put_growth(struct dense *dense, const struct plan *plan)
+{
+    const uint64_t episodes = GROWTH_EPISODES / start_weight(dense->world);
+
+    for (uint32_t i = 0; i < episodes && has_time(dense, plan); i++) {
+        random_part_enter_variant(&dense->world->draws, PART_EPISODES, i);
+        dense_put_growth_episode(dense);
+    }
+    dense_rush(dense, 1); /* the workload resumes */
+    put_operator(dense, plan, 0);
+}
+
 /* A long world spreads the cost of the first start over many faults. Without that cost, a world of
  * test templates may as well be short, which makes its finding cheaper to shrink and to replay. */
 static uint64_t pairs_of_seed(const struct dense *dense, uint64_t seed)
@@ -444,6 +462,8 @@ void random_write_episodes(struct world *world)
     dense.open = true;
     if (world->style == STYLE_OPERATOR) {
         put_only_operator(&dense, &plan);
+    } else if (world->style == STYLE_GROWTH) {
+        put_growth(&dense, &plan);
     } else if (world->style == STYLE_WALK && dense_can_walk(&dense)) {
         put_walk(&dense, &plan);
     } else if (world->style != STYLE_MIXED &&
@@ -482,6 +502,9 @@ void random_write_survival(struct world *world)
         random_has(world, BIT(CRASH) | BIT(CUT))) {
         random_part_enter(&world->draws, PART_SURVIVAL);
         dense_put_survival(&dense);
+        if (random_has(world, BIT(LASTING_HOLD))) {
+            dense_put_lasting_hold(&dense);
+        }
         dense_end_line(&dense);
         world->deadlines_ms += dense.most_ms;
     }

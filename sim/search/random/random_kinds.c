@@ -9,6 +9,8 @@
 #include "sim/search/random/random_dense.h"
 
 #define SCATTERED_EVERY 4u /* of the seeds of programs that have no calm worlds */
+#define GROWTH_EVERY    (2 * STYLE_CYCLE)
+#define GROWTH_TURN     14u /* in place of a mixed world */
 
 const char *const random_kind_names[] = {
 #define FAULT(id, text, ...) text,
@@ -68,6 +70,9 @@ static const struct kind_row rows[KIND_COUNT] = {
     [KIND_ACTION] = {.apart = true},
     [KIND_UPGRADE] = {.apart = true},
     [KIND_FIRST_START] = {.apart = true},
+    [KIND_GROWTH] = {.rule.uses = BIT(CRASH) | BIT(EVENT), .apart = true},
+    /* The servers must bear a cut until they notice it, and then a broken connection. */
+    [KIND_LASTING_HOLD] = {.rule.uses = BIT(HOLD) | BIT(CUT) | BIT(BREAK), .apart = true},
 #define X(name, text, ...) [KIND_##name] = {__VA_ARGS__},
     KIND_MAP(X)
 #undef X
@@ -593,7 +598,10 @@ void random_choose_kinds(struct world *world)
         kind_order_make(first_kinds, ARRAY_COUNT(first_kinds), kinds_of_system(world->ask));
     world->form = form_of(world->ask);
     if (world->form == FORM_DENSE && has_calm_worlds(world->ask)) {
-        world->style = random_style_of_seed(world->ask, world->ask->seed);
+        const bool grows = world->ask->seed % GROWTH_EVERY == GROWTH_TURN &&
+                           (all & ~world->ask->omit & BIT(GROWTH)) != 0 && random_may_grow(world);
+
+        world->style = grows ? STYLE_GROWTH : random_style_of_seed(world->ask, world->ask->seed);
     }
     if (world->form == FORM_SCATTERED) {
         kinds = choose_scattered(world, all);

@@ -11,6 +11,11 @@ bool random_may_pad(const struct world *world)
            !random_base_replaces(world->ask->base, "workload");
 }
 
+bool random_may_grow(const struct world *world)
+{
+    return random_may_pad(world) && world->guest->service->kind == SERVICE_KV;
+}
+
 /* The calibration knows messages by their size, so the worlds that try most of the pairs keep its
  * values. The other services accumulate theirs, which huge ones would make too costly. */
 void random_choose_value_bytes(struct world *world)
@@ -26,6 +31,8 @@ void random_choose_value_bytes(struct world *world)
     if (world->form == FORM_CALIBRATION || world->style == STYLE_FEW_PAIRS ||
         world->style == STYLE_MANY_PAIRS) {
         world->value_bytes = CALIBRATION_VALUE_BYTES;
+    } else if (world->style == STYLE_GROWTH) {
+        world->value_bytes = draws_between(draws, LARGE_BYTES + 1, HUGE_BYTES / 2);
     } else if (twelfth == 0 && world->form == FORM_DENSE &&
                world->guest->service->kind == SERVICE_KV) {
         world->value_bytes = draws_between(draws, HUGE_BYTES + 1, 3 * HUGE_BYTES / 2);

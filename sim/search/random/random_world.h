@@ -54,6 +54,7 @@ enum dense_style {
     STYLE_FEW_PAIRS,
     STYLE_MANY_PAIRS,
     STYLE_OPERATOR,
+    STYLE_GROWTH,
     STYLE_WALK /* pairs instead, if the system does not allow for it */
 };
 #define STYLE_CYCLE 8u /* of the seeds */
