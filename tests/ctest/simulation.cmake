@@ -17,7 +17,7 @@ terrarium_test(long.worlds long 500 COMMAND ${sim} fuzz --seeds 1501..20000)
 terrarium_test(worlds.byzantine simulation 12 COMMAND ${sim} fuzz --profile byzantine --table 0 --seeds 1..250)
 terrarium_test(long.worlds.byzantine long 900 COMMAND ${sim} fuzz --profile byzantine --table 0 --seeds 251..20000)
 terrarium_test(worlds.libraft_bug simulation 10 COMMAND tests/scenarios/libraft_bug.sh build)
-terrarium_test(worlds.coverage coverage 100 COMMAND tools/fuzz_coverage --check)
+terrarium_test(worlds.coverage coverage 200 COMMAND tools/fuzz_coverage --check)
 
 # --- the bounded search of failovers ---
 terrarium_test(failover.pairs simulation 35 COMMAND build/tests/failover_search)

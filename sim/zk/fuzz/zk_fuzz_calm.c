@@ -97,7 +97,11 @@ static void write_requests(struct fuzz *fuzz)
 }
 
 /* Background maintenance of servers: snapshots, the removal of containers and TTL nodes, quotas,
- * local sessions that become global. Sometimes the leader is lost, and comes back. */
+ * local sessions that become global. Sometimes the leader is lost, and comes back.
+ *
+ * A server decides on such work from its tree, which lacks the writes in flight. The two conflict
+ * only while a write waits for its commit, so half of these worlds have slow fsyncs, and a leader
+ * that looks for work about as often as it commits. */
 static void write_maintenance(struct fuzz *fuzz)
 {
     static const char *const orders[] = {
@@ -105,7 +109,7 @@ static void write_maintenance(struct fuzz *fuzz)
         "create /box0/k \"$n\"",
         "delete /box0/k",
         "delete /box0/k",
-        "create /ttl0 \"$n\" ttl=[300..3000]ms",
+        "create /ttl0 \"$n\" ttl=[20..900]ms", /* about as long as the pauses between writes */
         "set /ttl0 \"$n\"",
         "set /ttl0 \"$n\"",
         "create /x0/k0 \"$n,\" bytes=[1..4000]",
@@ -116,11 +120,13 @@ static void write_maintenance(struct fuzz *fuzz)
     };
     bool local = fuzz->voters > 1 && fuzz_one_in(fuzz, 2);
     uint64_t pauses = fuzz->voters > 1 && fuzz_one_in(fuzz, 2) ? fuzz_between(fuzz, 1, 4) : 0;
+    bool racing = fuzz_one_in(fuzz, 2);
 
     fuzz->tick_ms = 200;
     fuzz_add_options(fuzz, " snapcount=[20..400]");
-    fuzz_set(fuzz, "extendedTypesEnabled=true\nznode.container.checkIntervalMs=[100..1500]\n"
-                   "znode.container.maxPerMinute=[60..6000]");
+    fuzz_set(fuzz, "extendedTypesEnabled=true\nznode.container.maxPerMinute=[60..6000]");
+    fuzz_set(fuzz, racing ? "znode.container.checkIntervalMs=[10..60]"
+                          : "znode.container.checkIntervalMs=[100..1500]");
     fuzz_set(fuzz, fuzz_one_in(fuzz, 2) ? "txnLogSizeLimitInKb=[1..64]" : "");
     fuzz_set(fuzz, local ? "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true" : "");
     fuzz_print(fuzz, "client    c1 timeout=[400..4000]ms\nclient    c2 timeout=[400..4000]ms\n");
@@ -131,6 +137,7 @@ static void write_maintenance(struct fuzz *fuzz)
                "at 2ms    c1 create /zookeeper/quota/x0\n"
                "at 2ms    c1 create /zookeeper/quota/x0/zookeeper_limits \"count=5,bytes=9\"\n"
                "at 2ms    c1 create /zookeeper/quota/x0/zookeeper_stats \"count=0,bytes=0\"\n");
+    fuzz_print(fuzz, racing ? "at 1s     slow all [10..40]ms for 13s\n" : "");
     for (uint64_t i = 0; i < ARRAY_COUNT(orders); i++) {
         if (!fuzz_one_in(fuzz, 4)) {
             fuzz_print(fuzz, "every [20..900]ms until 14s c");

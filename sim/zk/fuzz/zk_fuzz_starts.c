@@ -31,9 +31,10 @@ static const struct start {
      SERVES "within 1ms <expect> present /h2-3 at s1\n"},
     /* a configuration that is not valid, in the file that a reconfiguration rewrites */
     {ENSEMBLE, "reconfigEnabled=true",
-     "file      s1 conf zoo.cfg "
-     "\"[tickTime=x|tickTime=0|clientPort=70000|server.1=x|dynamicConfigFile=none|\\xff\\xfex]\"\n",
-     EXITS},
+     "file      s1 conf zoo.cfg \"[tickTime=x|tickTime=0|clientPort=70000|server.1=x]\"\n", EXITS},
+    /* a configuration that cannot be read */
+    {ENSEMBLE, "reconfigEnabled=true",
+     "file      s1 conf zoo.cfg \"[dynamicConfigFile=none|\\xff\\xfex]\"\n", EXITS},
     /* epochs */
     {ENSEMBLE, "", HISTORY "file      s1 data [current|accepted]Epoch \"[x|-1|2x|4294967298]\"\n",
      EXITS},
