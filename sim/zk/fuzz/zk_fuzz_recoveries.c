@@ -116,7 +116,7 @@ void fuzz_write_recoveries(struct fuzz *fuzz)
     fuzz_put(fuzz, "client    c1 timeout=10s order=shuffle\n");
     fuzz_begin_timeline(fuzz);
     fuzz_print(fuzz, CONVERGED "within 5s <expect> connected c1\nat +0s    c1 close\nat +200ms\n");
-    for (uint64_t round = fuzz_between(fuzz, 1, 4); round > 0; round--) {
+    for (uint64_t round = fuzz_between(fuzz, 3, 6); round > 0; round--) {
         if (fuzz_one_in(fuzz, 2)) {
             put_new_epoch(fuzz);
         }
