@@ -305,6 +305,9 @@ else:
         for rules, left in ('ext4', 'o0'), ('xfs', on_xfs):
             expect(f'{rules}: {calls}', results(code, f"do {calls}; dsync('y', 8192)", POWER,
                                                 setup=f'disk c1 rules={rules}\n'), [f'{left} 00 y 8193'])
+    again = "do dsync('x', 16384); mkdir('d'); put('a', 'y', 20480); msync(16384)"
+    expect('a sync of a saved page commits nothing',
+           results(code + '\nprint(os.listdir())', again, POWER, setup='disk c1 rules=ext4\n')[-1], "['a']")
     torn = code + "\nput('a', 'o' * 8192), sync('a'), put('a', 'x', 4096), dsync('y', 0), put('a', 'z', 1)"
     expect('after tears', set(results(torn, *[POWER] * 30, setup='disk c1 rules=xfs tear=100%\n', words=('--seed', 1))),
            {f'{first} {second} 8192' for first in ('yo', 'yz') for second in ('oo', 'xo')})

@@ -57,6 +57,17 @@ static void pages_grow(struct sim *sim, struct sim_inode *inode, uint64_t count)
     inode->page_count = count;
 }
 
+/* Have syncs of ranges saved these bytes of the nth unsynced write? */
+static bool part_is_saved(const struct sim_file *file, uint64_t nth, uint64_t from, uint64_t end)
+{
+    for (uint64_t at = from; at < end; at += SIM_PAGE_BYTES - at % SIM_PAGE_BYTES) {
+        if (ranges_page(file, at).saved <= file->writes.head + nth) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Sets the job's length. Returns true if its pages need new blocks or a new length. */
 static bool job_examine_writes(struct sim_job *job)
 {
@@ -65,12 +76,13 @@ static bool job_examine_writes(struct sim_job *job)
     bool allocates = false;
 
     for (uint64_t i = 0; (write = ring_at(&job->file->writes, i)) != NULL; i++) {
+        const uint64_t from = MAX(write->written.from, job->range.from);
         const uint64_t end = MIN(write->written.end, job->range.end);
 
         allocated = write->allocates ? MIN(allocated, write->allocated) : allocated;
-        if (MAX(write->written.from, job->range.from) < end) {
+        if (from < end) {
             job->length = MAX(job->length, end);
-            allocates = allocates || end > allocated;
+            allocates = allocates || (end > allocated && !part_is_saved(job->file, i, from, end));
         }
         if (write->truncates || write->len == 0) {
             job->length = MIN(job->length, write->length);
@@ -108,13 +120,8 @@ static bool oldest_is_saved(const struct sim_file *file, uint64_t length)
     if (write->truncates || write->resizes) { /* the sync has committed it */
         return !write->zeroes_tail || ranges_page(file, write->offset).saved > file->writes.head;
     }
-    for (uint64_t at = write->offset; at < write->offset + write->len;
-         at += SIM_PAGE_BYTES - at % SIM_PAGE_BYTES) {
-        if (ranges_page(file, at).saved <= file->writes.head) {
-            return false;
-        }
-    }
-    return write->length <= MAX(file->durable_length, length);
+    return part_is_saved(file, 0, write->offset, write->offset + write->len) &&
+           write->length <= MAX(file->durable_length, length);
 }
 
 void ranges_save(struct sim *sim, const struct sim_job *job)
