@@ -19,7 +19,8 @@ from pathlib import Path
 from harness import HERE, LONG, execute, main, printed, sim
 from support.checks import ROOT, check, expect, expect_text
 
-SEEDS = list(map(int, os.environ.get('SEQUENCES', '').split())) or range(1, 201 if LONG else 31)
+# In 2005, Btrfs logs the owner of a new file beside the synced one.
+SEEDS = list(map(int, os.environ.get('SEQUENCES', '').split())) or [*range(1, 201 if LONG else 31), 2005]
 SYSTEMS = 'ext4', 'xfs', 'btrfs'
 SAME, IMPOSSIBLE, UNEXPLAINED = 'the same', 'impossible', 'unexplained'
 COMMIT, LOG = 'Other changes in the same commit', 'Changes near a synced file'

@@ -561,6 +561,9 @@ static void changes_choose_logged(struct sim *sim, struct sim_process *p, uint32
             change->kept = sim_draw_ppm(sim, draw, p->disk.set.keep_ppm);
             change->from_kept = change->kept && sim_draw_more(draw, DRAW_TEAR_HOW) % 2 == 0;
             change->to_kept = change->kept && sim_draw_more(draw, DRAW_TEAR_HOW) % 4 != 0;
+            if (change->kept) { /* the log has the whole inode, with its later status */
+                sim_file_original(change->file)->inode->logged = true;
+            }
         }
     }
 }
