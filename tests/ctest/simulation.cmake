@@ -139,7 +139,8 @@ programs_test(kernel simulation 10 kernel.py system_calls racy_c racy_java racy_
               clock_faults reboots)
 programs_test(disk simulation 10 disk.py sequences random_losses power_losses order_of_losses failed_fsyncs full_disk status
               bypasses limits mappings links torn_lengths lost_pages writes_without_waiting file_systems chosen_file_system)
-programs_test(disk.calls simulation 12 disk.py unnamed_files exchanges named_pipes synced_ranges late_errors)
+programs_test(disk.calls simulation 12 disk.py unnamed_files exchanges named_pipes synced_ranges late_errors
+              torn_shapes)
 programs_test(disk.sequences programs 200 disk.py sequences random_losses LONG)
 programs_test(disk.bugs programs 600 disk.py retried_fsync rename_without_fsync LONG)
 programs_test(network simulation 8 network.py calls random_calls faults restarts builtin_peer back_off_is_no_outage
