@@ -50,12 +50,21 @@ def same_run():
           f'If Debian 12 has updated busybox-static, run: {RENEW}')
 
 
+def present_depends():
+    run('shrink', '--budget', '1s', '--jobs', 1, '-o', Path('again.scn').resolve())
+    return Path('again.depends').read_text()
+
+
+def own_executable():
+    """BusyBox executes /proc/self/exe. Outside the world that is the simulator, which each build changes."""
+    expect('the files in /proc', re.findall(r' /proc/.*', present_depends()), [])
+
+
 def renew():
     fingerprint, _ = replay()
-    run('shrink', '--budget', '1s', '--jobs', 1, '-o', Path('again.scn').resolve())  # only for its list of files
-    busybox, = BUSYBOX.findall(Path('again.depends').read_text())
+    busybox, = BUSYBOX.findall(present_depends())
     DEPENDS.write_text(BUSYBOX.sub(busybox, DEPENDS.read_text()))
     SCENARIO.write_text(FINGERPRINT.sub(fingerprint, SCENARIO.read_text()))
 
 
-main([renew if 'renew' in sys.argv[2:] else same_run])
+main([renew] if 'renew' in sys.argv[2:] else [same_run, own_executable])

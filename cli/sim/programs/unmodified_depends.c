@@ -223,6 +223,10 @@ static void paths_sort(struct paths *paths)
 
 static void paths_add(struct paths *paths, const char *path)
 {
+    /* Outside the world, a path such as /proc/self/exe would name a file of the simulator. */
+    if (strncmp(path, "/proc/", 6) == 0) {
+        return;
+    }
 #ifdef __x86_64__
     if (strchr(path, '\n') != NULL || tracer_replaces(path)) {
         return;
