@@ -18,6 +18,8 @@ from catalogue import HERE, ROOT, BenchmarkError, Bug, Edit, Releases
 EXAMPLE = ROOT / "examples/hashicorp-raft"
 COMETBFT = ROOT / "examples/cometbft"
 GO = ROOT / "tools/recent_go"
+CLIENT = HERE / "held-out/systems/client.py"
+JVM_OPTIONS = "-Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=30"
 
 
 def run_tool(*command: str | Path, folder: Path = ROOT) -> str:
@@ -64,6 +66,31 @@ def build_with_release(sources: Path, system: str, releases: Releases, version: 
         zipapp.create_archive(sources, output, sys.executable, f"{system}_server:main")
 
 
+def build_jars(sources: list[Path], package: str, version: str, folder: Path) -> None:
+    """Puts a library, its dependencies and server.jar into the folder. The first source is the POM."""
+    group, artifact = package.split(":")
+    run_tool("mvn", "-B", "-q", "-f", sources[0], "dependency:copy-dependencies", f"-DoutputDirectory={folder}",
+             f"-Dgroup={group}", f"-Dartifact={artifact}", f"-Drelease={version}",
+             "-DexcludeGroupIds=org.apache.logging.log4j")
+    with tempfile.TemporaryDirectory() as classes:
+        run_tool("javac", "-proc:none", "-cp", f"{folder}/*", "-d", classes, *sources[1:])
+        run_tool("jar", "cf", folder / "server.jar", "-C", classes, ".")
+
+
+def archive_classes(simulator: Path, scenario: Path, class_path: str, archive: Path) -> None:
+    """Archives the classes that the busiest node loads in a short run (docs/how-to/find-blind-spots.md)."""
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = Path(scratch)
+        shutil.copy(CLIENT, folder)
+        (folder / "start.scn").write_text(scenario.read_text() + "workload clients=3 every=300ms\nrun 8s\n")
+        server = f' {JVM_OPTIONS} -XX:DumpLoadedClassList={{data}}/classes -cp "{class_path}" Server '
+        (folder / "programs").write_text(scenario.with_suffix(".programs").read_text().replace(" {server} ", server))
+        run_tool(simulator, "sim", "run", "start.scn", "--programs", "programs", "--keep", "start", folder=folder)
+        classes = max(folder.glob("start/files/*/classes"), key=lambda path: path.stat().st_size)
+        run_tool("java", "-Xshare:dump", f"-XX:SharedClassListFile={classes}", f"-XX:SharedArchiveFile={archive}",
+                 "-cp", class_path)
+
+
 @dataclass(frozen=True)
 class Binaries:
     build: Path
@@ -74,8 +101,11 @@ class Binaries:
         system, template = bug.system, bug.scenario.with_suffix(".programs")
         text = template.read_text()
         text = text.replace(" none\n", f" {bug.option}\n") if buggy and bug.option else text
-        if bug.releases:
-            files = [self.released_server(template.parent, system, bug.releases, buggy), template.parent / "client.py"]
+        if bug.releases and bug.releases.installer == "maven":
+            text = text.replace(" {server} ", f" {self.jvm_server(bug.scenario, bug.releases, buggy)} ")
+            files = [CLIENT]
+        elif bug.releases:
+            files = [self.released_server(template.parent, system, bug.releases, buggy), CLIENT]
         elif system == "raft":
             files = [self.raft_store(bug.edits if buggy else ())]
         elif system == "cometbft":
@@ -83,7 +113,7 @@ class Binaries:
         elif system == "pbft":
             files = [self.c_program("pbft_server", "pbft_server", "examples/libguest_pbft.a", "libbase.a")]
         elif system == "store":
-            files = [self.c_program("store", "store"), HERE / "held-out/systems/client.py"]
+            files = [self.c_program("store", "store"), CLIENT]
         else:
             libraries = [f"lib{name}.a" for name in ("client", "kerberos", "protocol", "tree", "base")]
             files = [self.terrarium_server(bug.patch if buggy else ""),
@@ -126,6 +156,20 @@ class Binaries:
 
         files = sorted(path for path in sources.rglob("*") if path.is_file())
         return self.cached(files, compile_server, f"{releases.package}@{version}") / "server"
+
+    def jvm_server(self, scenario: Path, releases: Releases, buggy: bool) -> str:
+        """Returns the arguments of `java`. An archive names its jars, so they stay in their own folder."""
+        version = releases.buggy if buggy else releases.fixed
+        artifact = releases.package.partition(":")[2]
+        sources = [scenario.parent / "maven" / name for name in ("pom.xml", "Kv.java", f"{artifact}/Server.java")]
+        jars = self.cached(sources, lambda folder: build_jars(sources, releases.package, version, folder), version)
+        class_path = ":".join(map(str, sorted(jars.glob("*.jar"))))
+
+        def archive(folder: Path) -> None:
+            archive_classes(self.build / "terrarium", scenario, class_path, folder / "classes.jsa")
+
+        classes = self.cached([], archive, class_path + run_tool("java", "--version")) / "classes.jsa"
+        return f'{JVM_OPTIONS} -Xshare:on "-XX:SharedArchiveFile={classes}" -cp "{class_path}" Server'
 
     def raft_store(self, edits: tuple[Edit, ...]) -> Path:
         sources = [*sorted(EXAMPLE.glob("*.go")), EXAMPLE / "go.mod", EXAMPLE / "go.sum"]

@@ -9,6 +9,8 @@ ROOT = HERE.parent.parent
 HALVES = ("tuning", "held-out")
 BFT = "bft"  # a further set, whose bugs have an argument instead of a witness
 BFT_SYSTEMS = ("cometbft", "pbft")
+JVM = "jvm"  # a further set of published bugs
+WITNESSED = (*HALVES, JVM)
 STORE = "store"  # a system and its set, which has a mutant for each checked call and each sync
 # The next call reports the first two errors. A synced file needs no close, and an old log is never read.
 HARMLESS = ("snapshot-create-result", "log-create-result", "snapshot-close-result", "log-remove-result")
@@ -36,7 +38,7 @@ class Edit:
 @dataclass(frozen=True)
 class Releases:
     """Two versions of a library, of which the second fixes a published bug."""
-    installer: str  # go, cargo or pip
+    installer: str  # go, cargo, pip or maven
     package: str
     buggy: str
     fixed: str
@@ -84,5 +86,5 @@ def store_mutants() -> list[Bug]:
 
 
 def all_bugs() -> list[Bug]:
-    files = [path for half in (*HALVES, BFT) for path in sorted((HERE / half).glob("*.toml"))]
+    files = [path for half in (*HALVES, BFT, JVM) for path in sorted((HERE / half).glob("*.toml"))]
     return [read_bug(path) for path in files] + store_mutants()

@@ -15,12 +15,12 @@ import simulator  # noqa: E402
 class Runner(unittest.TestCase):
     def test_each_bug_has_its_files(self):
         bugs = catalogue.all_bugs()
-        self.assertEqual({bug.half for bug in bugs}, {*catalogue.HALVES, catalogue.BFT, catalogue.STORE})
+        self.assertEqual({bug.half for bug in bugs}, {*catalogue.WITNESSED, catalogue.BFT, catalogue.STORE})
         for bug in bugs:
             with self.subTest(bug.name):
                 self.assertTrue(bug.scenario.exists())
                 self.assertTrue(bug.scenario.with_suffix(".programs").exists())
-                self.assertEqual(bug.witness.exists(), bug.half in catalogue.HALVES)
+                self.assertEqual(bug.witness.exists(), bug.half in catalogue.WITNESSED)
 
     def test_omitted_kinds_are_joined(self):
         self.assertEqual(simulator.also_omit(["--omit", "a", "--probes"], ("b", "c")), ["--probes", "--omit", "b,c,a"])
@@ -46,6 +46,10 @@ class Client(unittest.TestCase):
     def test_padding_is_stripped(self):
         self.assertEqual(client.decode({"type": "read"}, b"ok 70...\n"), {"type": "read_ok", "value": 70})
         self.assertEqual(client.decode({"type": "cas", "from": 70}, b"ok 70...\n"), {"type": "cas_ok"})
+
+    def test_only_a_refusal_is_definite(self):
+        self.assertEqual(client.decode({"type": "write"}, b"refused by a follower\n")["code"], client.REFUSED)
+        self.assertEqual(client.decode({"type": "write"}, b"error refused\n")["code"], client.INDEFINITE)
 
     def test_corrupt_padding_is_reported(self):
         self.assertEqual(client.decode({"type": "read"}, b"ok 70.\0.\n")["value"], client.GARBLED)

@@ -1,8 +1,9 @@
 #!/usr/bin/python3 -IS
-"""The client of all servers in this folder.
+"""The client of the servers around released libraries.
 
 It sends the lines `get KEY`, `put KEY VALUE` and `cas KEY NUMBER VALUE`. A value is a number, padded with dots.
 A server replies with `error TEXT` or `ok VALUE`, where the value is the one that a `get` or `cas` has found.
+The reply `refused TEXT` states that the request has had no effect.
 """
 import json
 import socket
@@ -26,7 +27,8 @@ def encode(request: Body) -> str:
 
 def decode(request: Body, line: bytes) -> Body:
     if not line.startswith(b"ok "):
-        return {"type": "error", "code": INDEFINITE, "text": line.decode(errors="replace").strip()}
+        code = REFUSED if line.startswith(b"refused ") else INDEFINITE
+        return {"type": "error", "code": code, "text": line.decode(errors="replace").strip()}
     try:
         value = int(line[3:].rstrip(b".\n"))
     except ValueError:
