@@ -9,6 +9,8 @@
 #define SERVES   "within 9s <expect> converged all\nwithin 1ms <expect> s1 is up\n"
 #define HISTORY  "history   all zxid=2:3\n"
 #define NO_EMPTY "db.autocreate=false"
+/* Without this beginning, the server would exit whatever follows. */
+#define VALID_CFG "file      s1 conf zoo.cfg \"dataDir=/data\\n"
 
 enum deployment {
     ANY,
@@ -31,10 +33,10 @@ static const struct start {
      SERVES "within 1ms <expect> present /h2-3 at s1\n"},
     /* a configuration that is not valid, in the file that a reconfiguration rewrites */
     {ENSEMBLE, "reconfigEnabled=true",
-     "file      s1 conf zoo.cfg \"[tickTime=x|tickTime=0|clientPort=70000|server.1=x]\"\n", EXITS},
+     VALID_CFG "[tickTime=x|tickTime=0|clientPort=70000|server.1=x]\"\n", EXITS},
     /* a configuration that cannot be read */
-    {ENSEMBLE, "reconfigEnabled=true",
-     "file      s1 conf zoo.cfg \"[dynamicConfigFile=none|\\xff\\xfex]\"\n", EXITS},
+    {ENSEMBLE, "reconfigEnabled=true", VALID_CFG "dynamicConfigFile=none\"\n", EXITS},
+    {ENSEMBLE, "reconfigEnabled=true", "file      s1 conf zoo.cfg \"\\xff\\xfex\"\n", EXITS},
     /* epochs */
     {ENSEMBLE, "", HISTORY "file      s1 data [current|accepted]Epoch \"[x|-1|2x|4294967298]\"\n",
      EXITS},
