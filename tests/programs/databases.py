@@ -97,7 +97,7 @@ def example(name, worlds, faults, loss='still lacks', crash='power', known=()):
     """Runs the command in the first line of the scenario, with and without its optional part.
 
     The short form loses a write to `faults` instead of searching for a loss, and runs a tenth of the safe worlds.
-    The unsafe search continues past findings with the titles `known`, and those of the example's own list.
+    The unsafe search continues past findings with the titles `known`.
     """
     os.chdir(name)
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
@@ -108,8 +108,8 @@ def example(name, worlds, faults, loss='still lacks', crash='power', known=()):
         loses_write(cluster, unsafe[unsafe.index('--programs'):], faults)
     if LONG and unsafe != safe:
         if known:
-            Path('known.txt').write_text(Path(f'{name}.known').read_text() + '\n'.join(known))
-            unsafe[unsafe.index('--known') + 1] = 'known.txt'
+            Path('known.txt').write_text('\n'.join(known))
+            unsafe += ['--known', 'known.txt']
         before = cpu_seconds()
         output = sim(*unsafe, '--plain', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
         seconds = cpu_seconds() - before
@@ -129,7 +129,7 @@ def redis():
 
 def nats():
     folder = copy('nats')
-    execute(f'{ROOT}/tools/recent_go', 'install', 'github.com/nats-io/nats-server/v2@v2.12.1',
+    execute(f'{ROOT}/tools/recent_go', 'install', 'github.com/nats-io/nats-server/v2@v2.12.15',
             env={**os.environ, 'GOBIN': str(folder)})
     execute(PYTHON, '-m', 'venv', 'venv')
     execute('venv/bin/pip', 'install', '--quiet', '--target', folder / 'lib', 'nats-py==2.17.0')
