@@ -9,7 +9,7 @@
 #include "sim/search/random/random_dense.h"
 
 #define SCATTERED_EVERY 4u /* of the seeds of programs that have no calm worlds */
-#define GROWTH_EVERY    (2 * STYLE_CYCLE)
+#define GROWTH_EVERY    (UINT64_C(2) * STYLE_CYCLE)
 #define GROWTH_TURN     14u /* in place of a mixed world */
 
 const char *const random_kind_names[] = {
