@@ -10,10 +10,12 @@ import json
 import statistics
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from typing import Any
 
+import cores
 from servers import Ensemble, apache_command, default_place
 from support.ports import free_ports
 
@@ -21,12 +23,14 @@ Row = dict[str, Any]
 
 OWN_CLIENT, C_CLIENT = 'terrarium bench', "Apache's C client"
 KINDS = ('write', 'read', 'mixed', 'create', 'multi', 'list', 'lock', 'watch', 'idle')
-PIPELINED, ONE, LARGE, TLS = '64 in flight', '1 in flight', '100 KB', 'TLS'
+PIPELINED, ONE, LARGE, TLS, TLS_LARGE = '64 in flight', '1 in flight', '100 KB', 'TLS', 'TLS, 100 KB'
+LARGE_VALUES = {'size': 100_000, 'outstanding': 2}  # with 64, a fifth of Apache's heap would be in flight
 FORMS: dict[str, dict[str, int]] = {
     PIPELINED: {},
     ONE: {'outstanding': 1},
-    LARGE: {'size': 100_000, 'outstanding': 2},  # with 64, a fifth of Apache's heap would be in flight
+    LARGE: LARGE_VALUES,
     TLS: {},
+    TLS_LARGE: LARGE_VALUES,
 }
 IDLE_RATE = 2000  # pings are always an open loop
 FIRST_WINDOW, LATER_WINDOW = 10, 2  # slices; new JVMs speed up slowly, because their compilers share the cores with the load
@@ -43,7 +47,7 @@ class Cell:
     def options(self) -> dict[str, int]:
         if self.kind == 'idle':
             return {**FORMS[self.form], 'rate': IDLE_RATE}
-        if (self.kind, self.form) == ('list', LARGE):
+        if self.kind == 'list' and self.form in (LARGE, TLS_LARGE):
             return {'children': 7000, 'outstanding': 2}  # a name takes 14 bytes
         return FORMS[self.form]
 
@@ -53,7 +57,7 @@ class Cell:
 
 
 OWN_CELLS = [Cell(OWN_CLIENT, kind, form) for form in FORMS for kind in KINDS
-             if not (kind in ('lock', 'idle') and form in (ONE, LARGE))]  # they have no values, and never fill a pipeline
+             if not (kind in ('lock', 'idle') and form not in (PIPELINED, TLS))]  # they have no values, and never fill a pipeline
 C_CELLS = [Cell(C_CLIENT, kind, form) for form in (PIPELINED, ONE, LARGE) for kind in ('write', 'read')]
 
 
@@ -84,6 +88,9 @@ class System:
         settings.write_text(f'zookeeper.client.secure=true\n{stores("zookeeper.ssl.")}')
         return str(settings)
 
+    def cpu_ticks(self) -> cores.Ticks:
+        return cores.read_ticks(self.ensemble.process(i).pid for i in self.ensemble.running())
+
     def load(self, build: str, cell: Cell, seconds: int, warm: int) -> Row:
         hosts = ','.join(f'127.0.0.1:{port}' for port in self.ports)
         options = {**cell.options(), 'seconds': seconds, 'warm': warm, 'pids': self.ensemble.pids()}
@@ -113,9 +120,12 @@ def measure_cell(build: str, cell: Cell, systems: dict[str, System], first: bool
     window = FIRST_WINDOW if first else LATER_WINDOW
     warming = warm_up(lambda: cell.speed(systems['Apache'].load(build, cell, SLICE_S, 0)), window)
     runs: dict[str, list[Row]] = {name: [] for name in systems}
+    used: dict[str, cores.Ticks] = {name: Counter() for name in systems}
     for turn in range(rounds):
         for name in sorted(systems, reverse=turn % 2 == 0):
+            before = systems[name].cpu_ticks()
             runs[name].append(systems[name].load(build, cell, seconds, 1))
+            used[name] += systems[name].cpu_ticks() - before
     ratios = [cell.speed(ours) / cell.speed(theirs) for ours, theirs in zip(runs['Terrarium'], runs['Apache'])]
     row: Row = {'row': 'cell', 'client': cell.client, 'workload': cell.kind, 'form': cell.form,
                 'median': round(statistics.median(ratios), 3), 'low': round(min(ratios), 3), 'high': round(max(ratios), 3),
@@ -123,6 +133,10 @@ def measure_cell(build: str, cell: Cell, systems: dict[str, System], first: bool
     for name, own in runs.items():
         row[name] = {key: [run.get(key, 0) for run in own] for key in (
             'per_second', 'p50_us', 'p99_us', 'operations', 'errors', 'unanswered', 'servers_cpu_us', 'cpu_us')}
+    if cell.kind != 'idle':  # its fixed rate leaves the threads mostly idle
+        costs = {name: cores.cost_of(used[name], sum(row[name]['servers_cpu_us']) / sum(row[name]['operations'])) for name in systems}
+        row['costs'] = {name: asdict(cost) for name, cost in costs.items()}
+        row['cores_to_overtake'] = cores.cores_to_overtake(costs['Terrarium'], costs['Apache'])
     return row
 
 
@@ -140,7 +154,7 @@ def both_systems(build: str, tls: bool) -> Iterator[dict[str, System]]:
 def measure(build: str, cells: Sequence[Cell], rounds: int, seconds: int) -> list[Row]:
     rows: list[Row] = []
     for tls in False, True:
-        chosen = [cell for cell in cells if (cell.form == TLS) == tls]
+        chosen = [cell for cell in cells if (cell.form in (TLS, TLS_LARGE)) == tls]
         if not chosen:
             continue
         print('starting Apache, and warming it up for some minutes', flush=True)
