@@ -1,4 +1,4 @@
-# Searches a release of etcd for violations of its documented guarantees (docs/simulate/track-record.md).
+# Searches a release of etcd for violations of its documented guarantees (results/track-record.md).
 #   make find                      builds etcd 3.5.2, finds a bug and shrinks it
 #   make search RELEASE=3.7.5      lists all groups of findings; BUDGET and FLAGS go to `sim fuzz`
 #   make upgrade RELEASE=3.6.18 NEXT=3.7.5    searches with a rolling upgrade, and the actions of ../etcd

@@ -1,7 +1,7 @@
 # Tests a key-value store on hashicorp/raft and bolt, as an ordinary program.
 # `make stale-reads` and `make lost-writes` weaken it, find a violation, shrink it and draw it in found/.
 # `make assertions` shows a violation that only an assertion in the server can see.
-# `make actions RELEASE=1.7.3` lets an operator act, on that release of the library (docs/simulate/track-record.md).
+# `make actions RELEASE=1.7.3` lets an operator act, on that release of the library (results/track-record.md).
 TERRARIUM ?= terrarium
 GO ?= go
 WORLDS ?= 20

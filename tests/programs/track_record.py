@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Replays the scenarios of docs/simulate/track-record.md. usage: track_record.py PROGRAM [CHECK...]
+"""Replays the scenarios of results/track-record.md. usage: track_record.py PROGRAM [CHECK...]
 
 The schedule of a program depends on its build, so each scenario has a range of seeds. It runs until the old release
 has shown the bug once, or five times with TERRARIUM_LONG. The release with the fix must pass all those seeds.
@@ -102,7 +102,7 @@ def listed():
     files = sorted(file for folder in EXAMPLES.values() for file in folder.glob('scenarios/*.scn'))
     expect('the scenarios', sorted(bug.scenario() for bug in BUGS), files)
     sim('format', '--check', *files)
-    page = Path(ROOT, 'docs/simulate/track-record.md').read_text()
+    page = Path(ROOT, 'results/track-record.md').read_text()
     for bug in BUGS:
         expect_text(bug.__name__, page, rf'{re.escape(bug.old)}\b.*{re.escape(bug.fixed)}\b.*{bug.scenario().name}')
 
