@@ -129,5 +129,13 @@ def mixed_versions():
     fuzz(1, seed)
     expect_text('the finding', fuzz(2, seed, code=1), 'violates eventual')
 
+    # A server that joins gets the next version, so those that are held back must not leave.
+    members = '--program', 'node.leave=true', '--program', 'node.join=true'
+    parts = [fuzz(1, seed, '--print', *members).partition('expect verified') for seed in range(2, 30)]
+    both = [(set(re.findall(r'join (n\d)', before)), set(re.findall(r'upgrade (n\d)', after)))
+            for before, _, after in parts]
+    check(any(joined and held for joined, held in both), 'no world has both a join and mixed versions')
+    expect('servers that join while they are held back', [joined & held for joined, held in both if joined & held], [])
+
 
 main([before_a_restart, lonely_key, retired_key, errors_at_once, during_a_fault, searches, mixed_versions])

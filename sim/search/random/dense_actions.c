@@ -188,8 +188,9 @@ void dense_put_operator_episode(struct dense *dense)
 {
     struct world *world = dense->world;
     const struct random_operator op = random_operator_of(world);
+    /* A server that joins gets the next version, so it could no longer be held back. */
     const uint64_t may_leave = random_has(world, BIT(MEMBERSHIP)) && world->servers > 1
-                                   ? random_servers_with(&op, PART_LEAVE)
+                                   ? random_servers_with(&op, PART_LEAVE) & ~world->held_back
                                    : 0;
 
     if (may_leave != 0 && (!random_has(world, BIT(ACTION)) || dense_one_in(dense, 2))) {
