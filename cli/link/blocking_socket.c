@@ -13,7 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define READ_BYTES 65536u
+#define TLS_ALERT_RECORD 21 /* the first byte with which a TLS port refuses a plain client */
+#define READ_BYTES       65536u
 
 void blocking_socket_init(struct blocking_socket *conn, struct mem *mem, struct tls_context *keys)
 {
@@ -90,6 +91,7 @@ void blocking_socket_dial(struct blocking_socket *conn, uint32_t number, struct 
     blocking_socket_shut(conn);
     conn->number = number;
     conn->closed_by_server = false;
+    conn->has_response = false;
     snprintf(conn->server, sizeof conn->server, "%.*s", (int)address.len, (const char *)address.at);
     conn->addresses = cli_resolve(address, NULL, &why);
     if (conn->addresses == NULL) {
@@ -136,6 +138,7 @@ static enum blocking_socket_result conn_unseal(struct blocking_socket *conn, str
 
     tls_take(conn->tls, &conn->out);
     conn->open = conn->open || state == TLS_OPEN;
+    conn->has_response = conn->has_response || conn->in.len > 0;
     if (state == TLS_FAILED) {
         char why[256];
 
@@ -178,6 +181,10 @@ static enum blocking_socket_result conn_connected(struct blocking_socket *conn)
 /* The likely reason when a server closes the connection. */
 static const char *conn_reason_cut(const struct blocking_socket *conn)
 {
+    if (conn->has_response) {
+        return "the server closed the connection, for example because it has stopped, it has lost "
+               "its quorum, or a request exceeded its jute.maxbuffer";
+    }
     return conn->keys == NULL ? "the server closed the connection: either it has no quorum, or "
                                 "this port requires TLS"
                               : "the server closed the connection: either it has no quorum, or "
@@ -205,6 +212,7 @@ static enum blocking_socket_result conn_read(struct blocking_socket *conn)
     if (conn->tls != NULL) {
         return conn_unseal(conn, span_make(buffer, (size_t)got));
     }
+    conn->has_response = conn->has_response || buffer[0] != TLS_ALERT_RECORD;
     bytes_raw(&conn->in, buffer, (size_t)got);
     return conn->in.failed ? BLOCKING_SOCKET_BROKEN : BLOCKING_SOCKET_OPEN;
 }

@@ -17,6 +17,7 @@ struct blocking_socket {
     bool open;             /* the TLS handshake, if any, is complete, too: requests can be sent */
     bool failed;           /* no address accepts a connection: report it at the next call */
     bool closed_by_server; /* the server closed or reset the connection */
+    bool has_response;     /* the server has responded, so the TLS setting fits its port */
     struct addrinfo *addresses, *next;
     struct tls_context *keys; /* NULL: plain */
     struct tls *tls;

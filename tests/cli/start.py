@@ -439,7 +439,7 @@ def check_shell_with_tls(port):
     subprocess.run([SOURCE + "/tests/live/make_keys.sh", "."], check=True)
     here = os.getcwd()
     config(port, "secureClientPort=%d" % secure, "ssl.keyStore.location=%s/server.pem" % here,
-           "ssl.trustStore.location=%s/ca.pem" % here)
+           "ssl.trustStore.location=%s/ca.pem" % here, "jute.maxbuffer=10000")
     server = Server("zoo.cfg")
     server.wait("serving clients")
     keys = ["client.secure=true", "clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
@@ -459,6 +459,8 @@ def check_shell_with_tls(port):
     shell("without TLS at a port for it", ["^exit code 1$", "closed the connection: .* requires TLS"], *at_tls, "ls", "/")
     shell("with TLS at a plain port", ["^exit code 1$", "closed the connection: .* does not use TLS"], *at_plain,
           "-client-configuration", "client.cfg", "ls", "/")
+    shell("with too large a request", ["^exit code 1$", "closed the connection, .*jute.maxbuffer"], *at_plain,
+          "create", "/large", "x" * 20000)
     shell("at an address without certificate", ["^exit code 1$", "the TLS connection failed: the certificate .*, not for 127.0.0.2"], "-server",
           "127.0.0.2:%d" % secure, "-client-configuration", "client.cfg", "ls", "/")
     shell("with keys that are not there", ["^exit code 2$", "nowhere.pem: "], *at_tls, "-Dzookeeper.client.secure=true",

@@ -145,6 +145,9 @@ def unused_programs():
                 'note: nodes.init has no effect')
     check('note:' not in search(IDLE + 'node.init = true\n', lines=cluster), 'a note about a step that runs')
     programs = 'node = sh -c "echo up; exec sleep 9"\nclient = true\n'
+    idle = '--program', 'node=true', '--program', 'client=true'
+    Path('idle.scn').write_text(cluster + 'run 1s\n')
+    expect_text('an option without clients', sim('run', 'idle.scn', *idle, code=2), 'add a line .*clients=3')
     expect_text('no clients', run(cluster + 'within 1s expect printed n1 "up"\n', programs, '--strict'),
                 'note: no process runs --program client')
     saved = '# The replay needs: --program app.\ncluster zookeeper voters=1\nclient c1 program=app\nrun 1s\n'

@@ -218,6 +218,18 @@ static bool parts_fit(const struct scenario *scenario)
     return true;
 }
 
+/* How to make a process of `cluster programs` run the command. */
+static const char *advice_for_idle(const struct program_command *command)
+{
+    if (command->kind != PROGRAM_APPLICATION) {
+        return "add zookeeper=3 to the line `cluster programs` for the servers s1 to s3";
+    }
+    if (strcmp(command->name, "client") == 0) {
+        return "add a line such as `workload clients=3`, or `client c1`";
+    }
+    return "name it node, client, after a group of groups=, or after one process, such as n1";
+}
+
 bool unmodified_can_play(const struct scenario *scenario)
 {
     bool has_server = false;
@@ -237,13 +249,9 @@ bool unmodified_can_play(const struct scenario *scenario)
         }
         can = false;
         if (layers_have(scenario->guest, LAYER_CLUSTER)) {
-            fprintf(
-                cli_message(), "%s: --program %s has no effect, because no process runs it; %s\n",
-                scenario->file, command->name,
-                command->kind == PROGRAM_APPLICATION
-                    ? "name it node, client, after a group of groups=, or after one process, such "
-                      "as n1"
-                    : "add zookeeper=3 to the line `cluster programs` for the servers s1 to s3");
+            fprintf(cli_message(),
+                    "%s: --program %s has no effect, because no process runs it; %s\n",
+                    scenario->file, command->name, advice_for_idle(command));
         } else {
             fprintf(cli_message(), "%s: --program %s has no effect, because %s%s\n", scenario->file,
                     command->name,
