@@ -148,7 +148,7 @@ static uint64_t failing_seed(const struct scenario *scenario, uint64_t first, ui
     return found;
 }
 
-/* With --explicit the result can be longer than the original. */
+/* With --explicit or with unmodified programs, the result can be longer than the original. */
 static void print_line_counts(const struct shrink_report *report)
 {
     if (report->lines > report->lines_before) {
