@@ -6,6 +6,7 @@ SYSTEMS="redis etcd" chooses the systems.
 """
 import os
 import shlex
+import shutil
 from pathlib import Path
 
 from harness import HERE, LONG, PROGRAM, execute, main, objects, unpack
@@ -47,7 +48,7 @@ SYSTEMS = {
     'sqlite': ('nodes=1 service=set', f'node = {EXAMPLES}/systems/sqlite/store.py serve {{data}}/set.db FULL\n'
                f'client = {EXAMPLES}/systems/sqlite/store.py client'),
     'apache': ('nodes=1 service=set', 'node = java -cp /usr/share/java/zookeeper.jar '
-               f'@{EXAMPLES}/apache-zookeeper/java.options {{config}}/zoo.cfg\n{ZOOKEEPER}'),
+               f'@{{here}}/java.options {{config}}/zoo.cfg\n{ZOOKEEPER}'),
 }
 
 
@@ -59,6 +60,7 @@ def fingerprints():
     names = os.environ.get('SYSTEMS', ' '.join(SYSTEMS)).split()
     worlds = [(name, seed) for name in names for seed in SEEDS]
     Path('redis-server').symlink_to('/usr/bin/redis-check-rdb')  # as in the package that would start a server
+    shutil.copy(EXAMPLES / 'apache-zookeeper/java.options', '.')  # a checkout in /tmp is hidden from the programs
     if 'etcd' in names:
         unpack('etcd-server')
     for name in names:
