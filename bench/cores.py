@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 # Apache and the JVM start more of these threads with more cores. Linux keeps 15 characters of a name.
-POOLS = ('NIOServerCxnFac', 'NIOWorkerThread', 'CommitProcWorkT', 'zkNetty-', 'GC Thread', 'G1 Conc', 'G1 Refine',
-         'C1 Compiler', 'C2 Compiler')
+POOLS = ('NIOServerCxnFac', 'NIOWorkerThread', 'CommitProcWorkT', 'zkNetty-', 'epollEventLoopG', 'nioEventLoopGro',
+         'GC Thread', 'G1 Conc', 'G1 Refine', 'C1 Compiler', 'C2 Compiler')
 CORES_MAX = 1024
 
 Ticks = Counter[tuple[int, int, str]]  # CPU time by process, thread and name; the thread 0 stands for the whole process
