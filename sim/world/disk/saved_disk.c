@@ -61,8 +61,8 @@ static void load_file(struct sim *sim, struct sim_store *disk, struct sim_file *
     struct saved_file saved;
     struct span content;
 
-    ENSURE(reader->err == ERR_OK);
-    memcpy(&saved, head.at, sizeof(saved));
+    ENSURE(reader->err == ERR_OK); /* So `head` is complete, which the analyzer cannot tell. */
+    memcpy(&saved, head.at, sizeof(saved)); /* NOLINT(clang-analyzer-core.NonNullParamChecker) */
     content = reader_raw(reader, (size_t)saved.size);
     if (content.len > 0) {
         sim_file_resize(sim, file, content.len);
