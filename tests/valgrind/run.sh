@@ -20,7 +20,8 @@ sample) lines='1~3p' ranges=p seeds=1..2 ;;
 rest) lines='1~3!p' ranges=p seeds=3..20 ;;
 *) echo "run.sh: $part: expected unit, short, sample or rest" >&2; exit 2 ;;
 esac
-set -- prlimit --as=4000000000 valgrind --quiet --error-exitcode=9 build-valgrind/terrarium sim run --quiet
+set -- prlimit --as=4000000000 valgrind --quiet --error-exitcode=9 --suppressions=tests/valgrind/conservative_scan.supp \
+    build-valgrind/terrarium sim run --quiet
 # The large scenarios need more memory than this limit leaves.
 plain | grep -vE "/($large_scenarios)\.scn" | sed -n "$lines" | xargs -P "$jobs" -n 60 "$@"
 # A file that names a single seed may depend on the timing of that seed.
