@@ -6,7 +6,6 @@
  * before it means that the checks of a starting server refuse these settings.
  *
  * With RELEASED defined, it needs only the parser, so that it builds with an earlier release. */
-#include "base/minmax.h"
 #include "protocol/config/config.h"
 #ifndef RELEASED
 #include "cli/server/server_text.h"
@@ -28,7 +27,7 @@ static void print_text(const char *prefix, const char *key, struct span value)
 {
     printf("\x1e%s%s=", prefix, key);
     for (size_t i = 0; i < value.len; i++) {
-        putchar(MAX(value.at[i], ' '));
+        putchar(value.at[i] < ' ' ? ' ' : value.at[i]);
     }
 }
 
