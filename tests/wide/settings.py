@@ -46,6 +46,7 @@ VALUES = {  # for a regular expression; other texts get a sample and the empty t
     r"snapshot\.compression\.method": ["gz", "GZ", "snappy", "gzip", "none", ""],
     r"peerType": ["participant", "Participant", "observer", "voter", ""],
     r"ssl.*clientAuth": ["need", "WANT", "none", "true", ""],
+    r"ssl.*Store\.type": ["PEM", "JKS", "pkcs12", "BCFKS", ""],
     r".*digestAlg": ["SHA-256", "sha-256", "CRC32", ""],
     r"metricsProvider\.className": ["org.apache.zookeeper.metrics.impl.NullMetricsProvider", "org.example.Graphite", ""],
     r"authProvider\.1": [PROVIDER % "X509", "org.example.Provider", ""],
