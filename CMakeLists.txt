@@ -1,12 +1,12 @@
 # Terrarium's build has one target per folder, including its subfolders. ARCHITECTURE.md lists which folders may include which.
-cmake_minimum_required(VERSION 3.22...3.25)
+cmake_minimum_required(VERSION 3.22...4.4)
 project(terrarium VERSION 0.9.0 LANGUAGES C)
 if(NOT PROJECT_IS_TOP_LEVEL)
   include(cmake/embedded.cmake) # the client library alone
   return()
 endif()
 
-set(CMAKE_C_STANDARD 11)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)

@@ -12,7 +12,7 @@ set(here ${CMAKE_SOURCE_DIR}/sim/browser)
 
 # The compile and link commands. Users' modules need the same (sim/browser/README.md).
 set(target_flags --target=wasm32-wasi -mexception-handling)
-set(compile_flags ${target_flags} -std=gnu11 -O2 -mbulk-memory -fno-strict-aliasing -mllvm -wasm-enable-sjlj
+set(compile_flags ${target_flags} -std=gnu2x -O2 -mbulk-memory -fno-strict-aliasing -mllvm -wasm-enable-sjlj
     -isystem ${here}/libc -isystem ${here}/libs -I${CMAKE_SOURCE_DIR} -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 set(link_flags ${target_flags} -nostartfiles -Wl,--no-entry -Wl,--gc-sections -Wl,-u,terrarium_play -Wl,--strip-all -Wl,-z,stack-size=1048576)
 

@@ -19,7 +19,7 @@ foreach(target terrarium_client terrarium_parts)
   target_include_directories(${target} PRIVATE ${root} ${root}/client)
   # Do not apply the enclosing project's warning and optimisation flags to Terrarium's code.
   target_compile_options(${target} PRIVATE -w -fno-strict-aliasing -fno-lto)
-  set_target_properties(${target} PROPERTIES C_STANDARD 11 C_STANDARD_REQUIRED ON C_EXTENSIONS ON UNITY_BUILD OFF
+  set_target_properties(${target} PROPERTIES C_STANDARD 23 C_STANDARD_REQUIRED ON C_EXTENSIONS ON UNITY_BUILD OFF
                         POSITION_INDEPENDENT_CODE ON INTERPROCEDURAL_OPTIMIZATION OFF C_CLANG_TIDY "" C_CPPCHECK "")
 endforeach()
 terrarium_add_archive(${made}/libterrarium.a terrarium_client terrarium_parts)

@@ -20,7 +20,7 @@ else()
   target_include_directories(terrarium_sim_parts PRIVATE ${root})
   # The enclosing project's warnings, which may be errors, are meant for its own code.
   target_compile_options(terrarium_sim_parts PRIVATE -O2 -fno-strict-aliasing -fno-lto -fvisibility=default -w)
-  set_target_properties(terrarium_sim_parts PROPERTIES C_STANDARD 11 C_STANDARD_REQUIRED ON C_EXTENSIONS ON UNITY_BUILD OFF
+  set_target_properties(terrarium_sim_parts PROPERTIES C_STANDARD 23 C_STANDARD_REQUIRED ON C_EXTENSIONS ON UNITY_BUILD OFF
                         POSITION_INDEPENDENT_CODE ON INTERPROCEDURAL_OPTIMIZATION OFF C_CLANG_TIDY "" C_CPPCHECK "")
 endif()
 

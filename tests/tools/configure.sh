@@ -16,10 +16,10 @@ configure() { # LIBRAFT GCC
     cp "$work/$1/compile_commands.json" "$work/commands"
 }
 
-configure 0.15.0 12.2.0
+configure 0.15.0 16.2.0
 grep -q examples/libraft/ "$work/commands" || fail 'libraft 0.15 is not used'
 grep -q -e -Werror "$work/commands" || fail "the warnings of CI's compiler are not errors"
-configure 0.22.1 15.1.0
+configure 0.22.1 17.1.0
 ! grep -q examples/libraft/ "$work/commands" || fail 'libraft 0.22 is used'
 ! grep -q -e -Werror "$work/commands" || fail 'the warnings of a newer compiler are errors'
 
