@@ -9,8 +9,8 @@ if [ "${1:-}" = --planted ]; then tags=planted && shift; fi
 case $#:${1:-} in 1:[!-]*) ;; *) echo 'usage: build.sh [--planted] OUTPUT' >&2 && exit 2 ;; esac
 output=$(realpath "$1")
 cd "$(dirname "$0")"
-$go list -f '{{context.ReleaseTags}}' runtime | grep -qw go1.23 ||
-    { echo 'dbft needs Go 1.23 or later; install it from https://go.dev/dl/' >&2 && exit 1; }
+$go list -f '{{context.ReleaseTags}}' runtime | grep -qw go1.27 ||
+    { echo 'dbft needs Go 1.27 or later; install it from https://go.dev/dl/' >&2 && exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM

@@ -1,6 +1,6 @@
 module dbft-guest
 
-go 1.23
+go 1.27.0
 
 require (
 	github.com/nspcc-dev/dbft v0.4.0
