@@ -14,8 +14,11 @@ jobs:
       image: debian:12 # the lint needs this release's linters
       options: --privileged --init # the tests use namespaces and ptrace, and wait until orphans are reaped
     steps:
-      - name: Install git
-        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - name: Install curl and git
+        run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git
+      - uses: dtolnay/rust-toolchain@stable # Debian's Rust is too old for the lint
+        with:
+          components: clippy, rustfmt
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the gate builds earlier releases

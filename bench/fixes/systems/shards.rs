@@ -126,7 +126,7 @@ impl Server {
 
     fn admit(&self, request: &str) -> String {
         let take = |count| (count < REQUESTS_MAX).then_some(count + 1);
-        if self.requests.fetch_update(SeqCst, SeqCst, take).is_err() {
+        if self.requests.try_update(SeqCst, SeqCst, take).is_err() {
             return NO_EFFECT.into();
         }
         let reply = self.execute(request);
