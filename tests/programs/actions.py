@@ -155,10 +155,11 @@ def random_worlds():
 
 def is_apaches(result, timeline):
     """Apache can leave a gap in its log, and its leader checks a write against an ACL that it is just replacing."""
-    before = timeline.split('VIOLATED')[0]
-    leader = re.findall(r'(s\d) +becomes the leader', before)[-1]
     if result['check'] == 'permissions':
-        return f'upgrade {leader}: acknowledged' not in before
+        # At the instant when a leader is established, it commits writes that its predecessor has checked.
+        *_, proposer = (found for found in re.finditer(r'([\d.]+) +(s\d) +becomes the leader', timeline)
+                        if float(found[1]) < result['story']['at'])
+        return f'upgrade {proposer[2]}: acknowledged' not in timeline[:proposer.start()]
     return result['check'] == 'halted' and 'Apache ZooKeeper can leave such a gap' in str(result['story'])
 
 
