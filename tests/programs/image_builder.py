@@ -1,6 +1,7 @@
 """Builds real OCI and `docker save` archives from programs of this machine, with umoci and skopeo."""
 import io
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -40,7 +41,9 @@ class Layer:
         return self
 
     def libraries(self, *files):
-        for library in set(re.findall(r'(/\S+) \(0x', execute('ldd', *files, code=(0, 1)))):
+        # An image has no ld.so.cache, so it would not find a newer copy of a library outside the default directory.
+        listing = execute('ldd', *files, code=(0, 1), env={**os.environ, 'LD_LIBRARY_PATH': '/lib/x86_64-linux-gnu'})
+        for library in set(re.findall(r'(/\S+) \(0x', listing)):
             self.add(library, Path(library).read_bytes())
         return self
 
