@@ -36,7 +36,7 @@ def prepare(folder):
     pom = f'{HERE}/{folder}/pom.xml'
     sources = [HERE + '/Product.java', *glob.glob(f'{HERE}/{folder}/*.java')]
     make(place + '/jars', [pom], ['mvn', '-B', '-q', '-f', pom, '-DincludeScope=runtime', f'-DoutputDirectory={place}/jars',
-                                  'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies'])
+                                  'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies'])
     make(place + '/classes', [pom, *sources], ['javac', *('-J' + option for option in JAVA[1:]), '-proc:none',
                                                '-cp', place + '/jars/*', '-d', place + '/classes', *sources])
     return f'{place}/classes:{place}/jars/*'

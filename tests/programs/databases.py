@@ -134,7 +134,7 @@ def nats():
     execute(PYTHON, '-m', 'venv', 'venv')
     execute('venv/bin/pip', 'install', '--quiet', '--target', folder / 'lib', 'nats-py==2.17.0')
     # The unsafe stream can also stay without a leader, which either check may notice first.
-    example('nats', 30, POWER_LOSS, known=('verified',))
+    example('nats', 30, POWER_LOSS, known=('verified', 'responsive: clients get "NoStreamResponseError()"'))
 
 
 def sqlite():
@@ -154,7 +154,7 @@ def lmdb():
 
 def fetch_jars(product, folder):
     execute('mvn', '-B', '-q', '-f', f'{ROOT}/tests/products/{product}/pom.xml', '-DincludeScope=runtime',
-            f'-DoutputDirectory={folder}', 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies')
+            f'-DoutputDirectory={folder}', 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies')
 
 
 def bookkeeper():

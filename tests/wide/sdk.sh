@@ -15,7 +15,7 @@ cmake --install "$build" --prefix "$work/prefix" >"$work/install.log"
 cd "$work"
 mkdir bin old
 git -C "$source" archive "$release:examples" lease/python testing/python | tar -x -C old
-ln -s /usr/bin/python3 bin/python3
+ln -s "$(python3 -c 'import sys; print(sys.executable)')" bin/python3
 export PATH="$work/prefix/bin:$work/bin:$PATH" TERRARIUM="$work/prefix/bin/terrarium"
 unset PYTHONPATH
 version=$(sed -n 's/^version = "\(.*\)"/\1/p' "$source/sdk/python/pyproject.toml")

@@ -2,6 +2,6 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>terrarium</groupId><artifactId>hadoop</artifactId><version>1</version><packaging>pom</packaging>
   <dependencies>
-    <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-common</artifactId><version>3.4.1</version></dependency>
+    <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-common</artifactId><version>3.5.0</version></dependency>
   </dependencies>
 </project>
