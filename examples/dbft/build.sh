@@ -10,7 +10,7 @@ case $#:${1:-} in 1:[!-]*) ;; *) echo 'usage: build.sh [--planted] OUTPUT' >&2 &
 output=$(realpath "$1")
 cd "$(dirname "$0")"
 $go list -f '{{context.ReleaseTags}}' runtime | grep -qw go1.27 ||
-    { echo 'dbft needs Go 1.27 or later; install it from https://go.dev/dl/' >&2 && exit 1; }
+    { echo 'this example needs Go 1.27 or later; install it from https://go.dev/dl/' >&2 && exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM

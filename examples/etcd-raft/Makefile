@@ -3,7 +3,7 @@ GO ?= go
 
 etcd-raft: FORCE
 	@$(GO) list -f '{{context.ReleaseTags}}' runtime | grep -qw go1.27 || \
-	    { echo "etcd's raft needs Go 1.27 or later; install it from https://go.dev/dl/" >&2; exit 1; }
+	    { echo "this example needs Go 1.27 or later; install it from https://go.dev/dl/" >&2; exit 1; }
 	$(GO) build -o $@ .
 	@echo built $@
 
