@@ -1,6 +1,7 @@
 # Terrarium's build has one target per folder, including its subfolders. ARCHITECTURE.md lists which folders may include which.
-cmake_minimum_required(VERSION 3.22...4.4)
+cmake_minimum_required(VERSION 4.4)
 project(terrarium VERSION 0.10.0 LANGUAGES C)
+include(cmake/compiler.cmake)
 if(NOT PROJECT_IS_TOP_LEVEL)
   include(cmake/embedded.cmake) # the client library alone
   return()

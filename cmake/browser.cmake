@@ -12,15 +12,15 @@ set(here ${CMAKE_SOURCE_DIR}/sim/browser)
 
 # The compile and link commands. Users' modules need the same (sim/browser/README.md).
 set(target_flags --target=wasm32-wasi -mexception-handling)
-set(compile_flags ${target_flags} -std=gnu2x -O2 -mbulk-memory -fno-strict-aliasing -mllvm -wasm-enable-sjlj
+set(compile_flags ${target_flags} -std=gnu23 -O2 -mbulk-memory -fno-strict-aliasing -mllvm -wasm-enable-sjlj
     -isystem ${here}/libc -isystem ${here}/libs -I${CMAKE_SOURCE_DIR} -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 set(link_flags ${target_flags} -nostartfiles -Wl,--no-entry -Wl,--gc-sections -Wl,-u,terrarium_play -Wl,--strip-all -Wl,-z,stack-size=1048576)
 
-find_program(TERRARIUM_BROWSER_CC NAMES clang clang-14)
-find_program(TERRARIUM_BROWSER_AR NAMES llvm-ar llvm-ar-14)
+find_program(TERRARIUM_BROWSER_CC clang-22)
+find_program(TERRARIUM_BROWSER_AR llvm-ar-22)
 set(why "")
 if(NOT TERRARIUM_BROWSER_CC OR NOT TERRARIUM_BROWSER_AR)
-  set(why "clang or llvm-ar was not found")
+  set(why "clang-22 or llvm-ar-22 was not found")
 elseif(NOT TERRARIUM_BROWSER_WORKS STREQUAL TERRARIUM_BROWSER_CC)
   file(MAKE_DIRECTORY ${parts})
   file(WRITE ${parts}/try.c "#include <setjmp.h>\n#include <stdio.h>\nstatic jmp_buf landing;\n"
@@ -38,7 +38,7 @@ if(why)
     message(STATUS "Skipping the WebAssembly module: ${why}")
     return()
   endif()
-  message(FATAL_ERROR "TERRARIUM_BROWSER: ${why}\nDebian: apt-get install clang llvm lld wasi-libc libclang-rt-dev-wasm32")
+  message(FATAL_ERROR "TERRARIUM_BROWSER: ${why}\nDebian: apt-get install clang-22 llvm-22 lld-22 wasi-libc libclang-rt-22-dev-wasm32")
 endif()
 
 # Compiles FILE to an object, with options that only this file needs.

@@ -3,7 +3,7 @@
 # Sets `result` to -Werror or to nothing. Other versions than CI's have other warnings, which must not stop a user's build.
 function(terrarium_werror result compiler version)
   set(${result} "" PARENT_SCOPE)
-  if(TERRARIUM_WERROR STREQUAL "AUTO" AND NOT "${compiler} ${version}" MATCHES "^(GNU 16|Clang 14)\\.")
+  if(TERRARIUM_WERROR STREQUAL "AUTO" AND NOT "${compiler} ${version}" MATCHES "^(GNU 16|Clang 22)\\.")
     return()
   endif()
   if(TERRARIUM_WERROR)

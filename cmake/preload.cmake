@@ -11,7 +11,7 @@ function(preload_library name sources)
   set(header ${CMAKE_CURRENT_BINARY_DIR}/include/sim/programs/${name}_library.h)
   list(TRANSFORM sources PREPEND ${CMAKE_SOURCE_DIR}/sim/programs/preload/)
   add_custom_command(OUTPUT ${header}
-    COMMAND ${CMAKE_C_COMPILER} -O2 -Wall -Wextra -shared -fPIC -nostdlib -fno-stack-protector -fno-strict-aliasing -s
+    COMMAND ${CMAKE_C_COMPILER} -std=gnu23 -O2 -Wall -Wextra -shared -fPIC -nostdlib -fno-stack-protector -fno-strict-aliasing -s
             -Wl,-z,noseparate-code,-z,norelro ${ARGN} -I${CMAKE_SOURCE_DIR} -o ${name}.so ${sources}
     COMMAND ${CMAKE_COMMAND} -DNAME=${name} -DOUT=${header} -P ${CMAKE_CURRENT_FUNCTION_LIST_FILE}
     DEPENDS ${sources} ${CMAKE_SOURCE_DIR}/sim/programs/tracer/shared.h)

@@ -11,7 +11,7 @@ HALVES = ("development", "held-out")
 PBFT = "pbft"  # a further set: the planted bugs of the built-in guest
 PUBLISHED, REPAIRED = "published", "none"
 # The warnings are those of cmake/flags.cmake.
-FLAGS = ("-std=gnu2x -O2 -fPIC -fvisibility=hidden -fno-strict-aliasing -Wall -Wextra -Wpedantic -Wconversion -Wshadow "
+FLAGS = ("-std=gnu23 -O2 -fPIC -fvisibility=hidden -fno-strict-aliasing -Wall -Wextra -Wpedantic -Wconversion -Wshadow "
          "-Wstrict-prototypes -Wmissing-prototypes -Wundef -Wvla -Wcast-qual -Wwrite-strings -Wformat=2").split()
 
 

@@ -3,7 +3,7 @@
 set -u
 cd "$(dirname "$0")/../.." || exit 70
 . tests/support/lib.sh
-compiles() { "$compiler" -std=gnu2x -O2 -fsyntax-only -I. -include base/banned.h "-D$1" tests/banned/use.c; }
+compiles() { "$compiler" -std=gnu23 -O2 -fsyntax-only -I. -include base/banned.h "-D$1" tests/banned/use.c; }
 compiler=$1
 
 compiles 'USE=strlen("x")' || exit 1

@@ -43,7 +43,7 @@ def declared_names(source, headers):
 
     def names(text):
         def clang(*options):
-            return subprocess.check_output(["clang", "-std=gnu11", "-I.", "-Iclient", *options, "-x", "c", "-"],
+            return subprocess.check_output(["clang-22", "-std=gnu11", "-I.", "-Iclient", *options, "-x", "c", "-"],
                                            input=text, cwd=source, text=True)
         tree = json.loads(clang("-fsyntax-only", "-Xclang", "-ast-dump=json"))
         macros = [name for name in re.findall(r"^#define (\w+)", clang("-E", "-dM"), re.M) if not name.endswith("_H")]
@@ -65,7 +65,7 @@ def broken_names(source, headers, names):
         kind, rest = line.split(" ", 1)
         words = rest.split(" ", 1 if kind == "function" else -1) + [""]
         text += '#line %d "names"\n%s\n' % (number * 10, checks[kind].format(*words))
-    result = subprocess.run(["cc", "-std=gnu11", "-fsyntax-only", "-fmax-errors=0", "-I.", "-Iclient", "-x", "c", "-"],
+    result = subprocess.run(["cc", "-std=gnu23", "-fsyntax-only", "-fmax-errors=0", "-I.", "-Iclient", "-x", "c", "-"],
                             input=text, cwd=source, stderr=subprocess.PIPE, text=True, check=False)
     broken = {names[int(line) // 10 - 1] for line in re.findall(r"^names:(\d+):\d+: error", result.stderr, re.M)}
     assert broken or result.returncode == 0, result.stderr

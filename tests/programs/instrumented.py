@@ -108,7 +108,7 @@ def loops():
 
 
 def compilers():
-    for compiler in 'clang', 'gcc':
+    for compiler in 'clang-22', 'gcc':
         build(compiler)
         expect_text('outside the simulator', execute('timeout', 2, 'stdbuf', '-oL', './server', 'wait-flag', code=124),
                     'done')
@@ -133,7 +133,7 @@ static void work() {
 int main() { puts("adding"); std::thread other(work); work(); }
 ''')
     manual("printf 'void")
-    for compiler, driver in ('gcc ', 'g++ '), ('clang ', 'clang++ '):
+    for compiler, driver in ('gcc ', 'g++ '), ('clang-22 ', 'clang++-22 '):
         manual(compiler, driver)
         finds('./server')
 
@@ -163,7 +163,7 @@ def with_guards():
                   'void __sanitizer_cov_trace_pc(void) {}')
     for flags in ('-fsanitize-coverage=trace-pc-guard', '-fno-sanitize-link-runtime'), \
                  ('-fsanitize-coverage=trace-pc,no-prune', '-fsanitize=address'):
-        execute('clang', '-O2', *flags, '-o', 'server', HERE / 'gaps/blocks.c', '-L.', '-lvoidstar')
+        execute('clang-22', '-O2', *flags, '-o', 'server', HERE / 'gaps/blocks.c', '-L.', '-lvoidstar')
         expect_text(flags, run(RACE + STALLS + 'run 3s\n', './server stack', '--seeds', '1..10', code=1), 'LOST')
 
 

@@ -340,7 +340,7 @@ class WebAssembly(Case):
     """A lean build has no module, so this class runs only if the command line names it."""
 
     def test_webassembly_gives_the_same_runs(self):
-        subprocess.run(["clang", "--target=wasm32-wasi", "-mexec-model=reactor", "-I", SOURCE, "-Wl,-u,terrarium_play", "-o",
+        subprocess.run(["clang-22", "--target=wasm32-wasi", "-mexec-model=reactor", "-I", SOURCE, "-Wl,-u,terrarium_play", "-o",
                         "ledger.wasm", SOURCE / "tests/services/ledger.c", "-L", PROGRAM.parent, "-l", "terrarium-browser"],
                        check=True, cwd=WORK.name)
         for guest in ["kv", "log-dedup", "lock"]:

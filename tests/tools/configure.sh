@@ -22,6 +22,8 @@ grep -q -e -Werror "$work/commands" || fail "the warnings of CI's compiler are n
 configure 0.22.1 17.1.0
 ! grep -q examples/libraft/ "$work/commands" || fail 'libraft 0.22 is used'
 ! grep -q -e -Werror "$work/commands" || fail 'the warnings of a newer compiler are errors'
+! configure 0.15.0 15.2.0 2>"$work/out" || fail 'GCC 15 is accepted'
+grep -q 'needs GCC 16' "$work/out" || fail 'the required version of GCC is not named'
 
 with_microhttpd() { # VERSION
     printf 'Name: libmicrohttpd\nDescription: stand-in\nVersion: %s\n' "$1" >"$work/libmicrohttpd.pc"

@@ -8,8 +8,8 @@ set -u
 source=$(cd "$1" && pwd)
 make_work
 mkdir -p "$work/clone/tools" "$work/clone/tests/runner" "$work/bin" || exit 70
-cp "$source/dev" "$work/clone/"
-cp "$source/tools/progress" "$source/tools/packages" "$work/clone/tools/"
+cp "$source/dev" "$source/.python-version" "$work/clone/"
+cp "$source/tools/progress" "$source/tools/packages" "$source/tools/toolchain" "$work/clone/tools/"
 cp "$source/tests/runner/groups.txt" "$work/clone/tests/runner/"
 cp -r "$source/mutants" "$work/clone/"
 cd "$work/clone" || exit 70
@@ -72,11 +72,22 @@ expect 2 'dev is not a directory' - install dev/prefix
 expect 0 '^  ensemble up|status|down' - ensemble --help
 grep -q "expected one of: $(sed -n "s/^benchmarks='\(.*\)'/\1/p" dev)\"" "$source/bench/run" || complain 'dev and bench/run know different benchmarks'
 
+# A tool that is missing or too old is named before anything is installed.
+expect 1 'needs GCC 16 or later, but the PATH has none' - demo
+stand_in gcc 'echo 12.2.0'
+expect 1 'needs GCC 16 or later, but the PATH has 12.2.0' '^gcc' demo
+grep -q tools/install_toolchain "$work/out" || complain 'it does not say how to get the compiler'
+! grep -q '^apt-get' "$work/called" || complain 'it installs packages for a compiler that is too old'
+stand_in gcc 'echo 16.2.0'
+stand_in cmake 'echo cmake version 3.25.1'
+expect 1 'needs CMake 4.4 or later, but the PATH has 3.25.1' '^cmake --version' demo
+stand_in cmake 'echo cmake version 4.10.0'
+
 # Somebody who is not root. Nothing is tried that needs it, and the whole line for root is there.
 stand_in id 'echo 1000'
-expect 1 '^  apt-get update && apt-get install -y --no-install-recommends gcc .* libssl-dev ' 'dpkg-query .* gcc$' demo
+expect 1 '^  apt-get update && apt-get install -y --no-install-recommends binutils .* libssl-dev ' 'dpkg-query .* make$' demo
 grep -q 'sudo is not available' "$work/out" || complain 'it does not say why it ends'
-! grep -q '^apt-get\|^cmake' "$work/called" || complain 'it went on without packages'
+! grep -q '^apt-get\|^cmake --preset' "$work/called" || complain 'it went on without packages'
 [ ! -e build ] || complain 'a refusal leaves files'
 
 stand_in sudo 'exec "$@"'
@@ -86,7 +97,7 @@ grep -q '^  apt-get update && apt-get install' "$work/out" || complain 'it does 
 
 # With all packages nothing needs root, and only the program is built.
 stand_in dpkg-query 'echo installed'
-stand_in cmake 'case "$*" in --preset*) : >build/CMakeCache.txt ;; *) echo "[7/9] Building" ;; esac'
+stand_in cmake 'case "$*" in --version) echo 4.4.0 ;; --preset*) : >build/CMakeCache.txt ;; *) echo "[7/9] Building" ;; esac'
 printf '#!/bin/sh\necho a story\n' >tools/demo
 chmod +x tools/demo
 expect 0 '^a story$' '^cmake --preset release$' demo
@@ -96,6 +107,8 @@ expect 0 '^built build/terrarium$' '^cmake --preset release$' build
 
 # The commands that lead to web pages install the tools for the WebAssembly simulator, and report a build without it.
 cp tools/demo tools/tour
+expect 1 'needs Python 3.15 or later, but the PATH has none' '^gcc' tour
+stand_in python3.15 'echo Python 3.15.0'
 stand_in dpkg-query 'case "$*" in *wasi-libc) exit 1 ;; *) echo installed ;; esac'
 stand_in apt-get 'exit 0'
 stand_in cpack ': >terrarium-server_1.deb; : >terrarium_1.deb; : >terrarium-dev_1.deb'
@@ -117,11 +130,11 @@ stand_in sudo 'exec "$@"'
 stand_in dpkg-query 'exit 1'
 stand_in apt-cache '[ "$2" != libraft-dev ] && echo "Package: $2"'
 stand_in apt-get 'case "$*" in *libraft-dev*) exit 100 ;; esac'
-expect 0 '^a story$' '^apt-get install .* gcc .* gnuplot-nox$' demo
+expect 0 '^a story$' '^apt-get install .* make .* gnuplot-nox$' demo
 
 # Without apt, exactly the missing packages are listed, and only a required one stops the build.
 rm "$work/bin/apt-get" "$work/bin/dpkg-query"
-for tool in gcc make git gnuplot; do stand_in $tool 'exit 0'; done
+for tool in ar make git gnuplot; do stand_in $tool 'exit 0'; done
 stand_in pkg-config '[ "$2" != libuv ]'
 expect 1 'dnf install ninja-build libuv-devel$' '^pkg-config' demo
 expect 1 'pacman -S --needed ninja libuv$' '^pkg-config' demo
