@@ -10,7 +10,7 @@ struct list {
 };
 
 /* The struct that holds `link` as its member `member`. */
-#define LIST_ITEM(link, type, member) ((type *)(void *)((char *)(link)-offsetof(type, member)))
+#define LIST_ITEM(link, type, member) ((type *)(void *)((char *)(link) - offsetof(type, member)))
 
 static inline void list_init(struct list *list)
 {

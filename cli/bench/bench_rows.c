@@ -14,18 +14,9 @@ struct field {
     const char *text;  /* replaces `value` unless it is NULL */
     uint32_t decimals; /* `value` is a multiple of 10^-decimals */
 };
-#define NUMBER(key, number)          \
-    {                                \
-        .name = key, .value = number \
-    }
-#define TEXT(key, words)           \
-    {                              \
-        .name = key, .text = words \
-    }
-#define REAL(key, number)                                                     \
-    {                                                                         \
-        .name = key, .value = (uint64_t)((number)*10000 + 0.5), .decimals = 4 \
-    }
+#define NUMBER(key, number) {.name = key, .value = number}
+#define TEXT(key, words)    {.name = key, .text = words}
+#define REAL(key, number) {.name = key, .value = (uint64_t)((number) * 10000 + 0.5), .decimals = 4}
 #define LATENCIES(us)                                                                     \
     NUMBER("min_us", (us)[0]), NUMBER("mean_us", (us)[1]), NUMBER("p50_us", (us)[2]),     \
         NUMBER("p90_us", (us)[3]), NUMBER("p99_us", (us)[4]), NUMBER("p999_us", (us)[5]), \

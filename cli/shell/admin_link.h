@@ -14,18 +14,17 @@ enum admin_link_option {
     ADMIN_LINK_CONFIG,
     ADMIN_LINK_OPTIONS
 };
-#define ADMIN_LINK_OPTION_ROWS                               \
-    {.name = "user",                                         \
-     .value = "USER[:PASSWORD]",                             \
-     .help = "log in as this digest user instead of\n"       \
-             "using the token; if you omit PASSWORD,\n"      \
-             "it is read from standard input"},              \
-    {                                                        \
-        .name = "config", .value = "PATH",                   \
-        .help = "the zoo.cfg or the dataDir of the server\n" \
-                "whose token is used (default: zoo.cfg in\n" \
-                "$ZOOCFGDIR, /etc/terrarium or conf)"        \
-    }
+#define ADMIN_LINK_OPTION_ROWS                                \
+    {.name = "user",                                          \
+     .value = "USER[:PASSWORD]",                              \
+     .help = "log in as this digest user instead of\n"        \
+             "using the token; if you omit PASSWORD,\n"       \
+             "it is read from standard input"},               \
+        {.name = "config",                                    \
+         .value = "PATH",                                     \
+         .help = "the zoo.cfg or the dataDir of the server\n" \
+                 "whose token is used (default: zoo.cfg in\n" \
+                 "$ZOOCFGDIR, /etc/terrarium or conf)"}
 
 /* What the command line says; NULL: nothing. */
 struct admin_link_words {

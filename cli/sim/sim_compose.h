@@ -8,16 +8,11 @@
 #include <limits.h>
 #include <stdbool.h>
 
-#define COMPOSE_IMAGE_OPTION                                                             \
-    {                                                                                    \
-        "image", 0, "NAME=SOURCE",                                                       \
-            "read the image NAME from a source such as docker-archive:FILE (repeatable)" \
-    }
+#define COMPOSE_IMAGE_OPTION    \
+    {"image", 0, "NAME=SOURCE", \
+     "read the image NAME from a source such as docker-archive:FILE (repeatable)"}
 
-#define COMPOSE_WITHOUT_OPTION                                              \
-    {                                                                       \
-        "without", 0, "A,B", "leave out these services of the Compose file" \
-    }
+#define COMPOSE_WITHOUT_OPTION {"without", 0, "A,B", "leave out these services of the Compose file"}
 
 /* Find the file or folder `name` in one of two folders, as cli_find_own does. Prints an error on
  * failure. */

@@ -331,10 +331,7 @@ bool libraft_wire_carries(struct span span, uint64_t hash)
 
 /* ---- the codec for the simulator ---- */
 
-#define FIELD(text)    \
-    {                  \
-        .name = (text) \
-    }
+#define FIELD(text) {.name = (text)}
 static const struct guest_field append_fields[] = {FIELD("term"),      FIELD("prev"),
                                                    FIELD("prev_term"), FIELD("commit"),
                                                    FIELD("entries"),   FIELD("entry_term")};
@@ -350,9 +347,11 @@ static const struct guest_field snapshot_fields[] = {FIELD("term"), FIELD("last"
 static const struct guest_field timeout_fields[] = {FIELD("term"), FIELD("last"),
                                                     FIELD("last_term")};
 
-#define RECORD(text, array)                                             \
-    {                                                                   \
-        .name = (text), .fields = (array), .field_count = COUNT(array), \
+#define RECORD(text, array)          \
+    {                                \
+        .name = (text),              \
+        .fields = (array),           \
+        .field_count = COUNT(array), \
     }
 /* Indexed by message type minus one. */
 const struct guest_record libraft_records[LIBRAFT_RECORDS] = {

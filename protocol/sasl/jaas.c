@@ -116,7 +116,7 @@ static void read_escape(struct parser *parser)
     uint32_t code = (uint32_t)c - '0';
 
     if (letter != NULL) {
-        bytes_u8(&parser->token, (uint8_t) "\a\b\f\n\r\t\v"[letter - letters]);
+        bytes_u8(&parser->token, (uint8_t)"\a\b\f\n\r\t\v"[letter - letters]);
     } else if (code < 8) {
         for (int more = code <= 3 ? 2 : 1; more > 0 && (peek(parser, 0) & 0xf8) == '0'; more--) {
             code = code * 8 + (uint32_t)(take(parser) - '0');

@@ -5,35 +5,21 @@
 #include "command/command.h"
 #include "sim/history/isolation.h"
 
-#define CLI_CHECK_JSON                                          \
-    {                                                           \
-        "json", 0, NULL, "print each result as one JSON object" \
-    }
-#define CLI_CHECK_STEPS                                                                           \
-    {                                                                                             \
-        "steps", 0, "N", "for a service: give up after N steps of the search (default: 20000000)" \
-    }
-#define CLI_CHECK_EXPORT                                                                  \
-    {                                                                                     \
-        "export", 0, "OUT",                                                               \
-            "for a service: also write the history to OUT, for Jepsen if it ends in .edn" \
-    }
-#define CLI_CHECK_PLOT                                                                 \
-    {                                                                                  \
-        "plot", 0, "OUT",                                                              \
-            "for a service: draw a violation to OUT.svg or OUT.png (requires gnuplot)" \
-    }
-#define CLI_CHECK_INITIAL                                                                \
-    {                                                                                    \
-        "initial", 0, "VALUE",                                                           \
-            "for a history from Jepsen: the first value of each register (default: nil)" \
-    }
-#define CLI_CHECK_ISOLATION                                                                  \
-    {                                                                                        \
-        "isolation", 0, "LEVEL",                                                             \
-            "for transactions: read-uncommitted, read-committed, snapshot-isolation or\n"    \
-            "serializable; the prefix strong-session- adds session order, strong- real time" \
-    }
+#define CLI_CHECK_JSON {"json", 0, NULL, "print each result as one JSON object"}
+#define CLI_CHECK_STEPS \
+    {"steps", 0, "N", "for a service: give up after N steps of the search (default: 20000000)"}
+#define CLI_CHECK_EXPORT \
+    {"export", 0, "OUT", \
+     "for a service: also write the history to OUT, for Jepsen if it ends in .edn"}
+#define CLI_CHECK_PLOT \
+    {"plot", 0, "OUT", "for a service: draw a violation to OUT.svg or OUT.png (requires gnuplot)"}
+#define CLI_CHECK_INITIAL   \
+    {"initial", 0, "VALUE", \
+     "for a history from Jepsen: the first value of each register (default: nil)"}
+#define CLI_CHECK_ISOLATION                                                        \
+    {"isolation", 0, "LEVEL",                                                      \
+     "for transactions: read-uncommitted, read-committed, snapshot-isolation or\n" \
+     "serializable; the prefix strong-session- adds session order, strong- real time"}
 #define CLI_CHECK_NO_PLOT "note: not written, because there is no violation to draw"
 #define CLI_CHECK_NO_TXN \
     "--isolation applies only to a history of transactions from Jepsen or service=txn"

@@ -48,8 +48,8 @@ uint32_t history_members(enum history_service service, enum history_function fun
         [HISTORY_LOG] = {[HISTORY_APPEND] = HISTORY_HAS_VALUE | HISTORY_HAS_RESULT,
                          [HISTORY_READ] = HISTORY_HAS_VALUES},
         [HISTORY_SET] = {[HISTORY_ADD] = HISTORY_HAS_VALUE, [HISTORY_READ] = HISTORY_HAS_VALUES},
-        [HISTORY_COUNTER] =
-            {[HISTORY_ADD] = HISTORY_HAS_VALUE, [HISTORY_READ] = HISTORY_HAS_RESULT},
+        [HISTORY_COUNTER] = {[HISTORY_ADD] = HISTORY_HAS_VALUE,
+                             [HISTORY_READ] = HISTORY_HAS_RESULT},
         [HISTORY_LOCK] = {[HISTORY_ACQUIRE] = HISTORY_HAS_KEY | HISTORY_HAS_RESULT,
                           [HISTORY_RELEASE] = HISTORY_HAS_KEY | HISTORY_HAS_RESULT},
     };

@@ -99,9 +99,9 @@ static bool edn_opens(const struct edn_form *form)
  * change the meaning of the next delimiter, so edn_token takes the atom that has one. */
 static bool edn_token_of_structure(struct edn_reader *in, struct edn_form *token)
 {
-    static const bool stops[256] = {
-        ['('] = true, ['['] = true, ['{'] = true, [')'] = true, [']'] = true,
-        ['}'] = true, ['"'] = true, [';'] = true, ['#'] = true, ['\\'] = true};
+    static const bool stops[256] = {['('] = true, ['['] = true, ['{'] = true, [')'] = true,
+                                    [']'] = true, ['}'] = true, ['"'] = true, [';'] = true,
+                                    ['#'] = true, ['\\'] = true};
     const struct span rest = in->rest;
     size_t at = 0;
 

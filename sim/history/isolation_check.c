@@ -182,7 +182,7 @@ static void count_conflicts(struct check *check)
 {
     const struct isolation_history *history = check->history;
     /* By key: the last end of a transaction that has read it, and of one that has appended. */
-    uint32_t(*ends)[2] = history_get(&check->work, history->element_count, sizeof(*ends));
+    uint32_t (*ends)[2] = history_get(&check->work, history->element_count, sizeof(*ends));
 
     for (uint32_t i = 0; ends != NULL && i < history->txn_count; i++) {
         const struct isolation_txn *txn = &history->txns[i];

@@ -35,7 +35,7 @@ struct search {
     uint32_t *components;
     struct arrival {
         uint32_t from, edge; /* by state; the edge is 0 until this search gets there */
-    } * arrivals;
+    } *arrivals;
     struct queue {
         uint32_t *states;
         uint32_t next, count;

@@ -46,7 +46,7 @@ struct descent {
     uint32_t *pending; /* the states without a component so far */
     struct frame {
         uint32_t state, edge, place;
-    } * path;
+    } *path;
     uint32_t pending_count, pending_room, depth, path_room, component_count;
 };
 

@@ -11,7 +11,7 @@ struct isolation_lists {
         /* The longest list of a key gives the order of its appends. */
         uint32_t place; /* in that list, from 1; 0 for the key, or if the list lacks it */
         uint32_t next;  /* the following element there, or HISTORY_NONE */
-    } * elements;
+    } *elements;
     bool *committed; /* by transaction */
     /* By step: a read that returned a part of the longest list, before its transaction's appends to
      * that key. */

@@ -48,8 +48,8 @@ static void take_conditions(struct text *why, const struct pipe_value *value)
         HELP,
         PARAMS
     };
-    static const struct pipe_member members[] = {
-        [HELP] = {"help", PIPE_SCALAR}, [PARAMS] = {"params", PIPE_LIST}};
+    static const struct pipe_member members[] = {[HELP] = {"help", PIPE_SCALAR},
+                                                 [PARAMS] = {"params", PIPE_LIST}};
     static const struct pipe_shape shape = {"a condition", members, ARRAY_COUNT(members), 0};
     struct pipe_entries entries = pipe_entries_of(why, value, "\"conditions\"", PIPE_MAP);
     struct guest_condition *conditions = pipe_keep((entries.count + 1) * sizeof(*conditions));

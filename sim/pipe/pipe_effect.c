@@ -287,10 +287,8 @@ static void do_trace(struct pipe_wanted *wanted)
 /* ---- the response ---- */
 
 #define ON_FILE (HAS(FOLDER) | HAS(TAG))
-#define KIND(name, carry, required, optional)                                    \
-    {                                                                            \
-#name, "the effect \"" #name "\"", carry, HAS(DO) | (required), optional \
-    }
+#define KIND(name, carry, required, optional) \
+    {#name, "the effect \"" #name "\"", carry, HAS(DO) | (required), optional}
 #define EFFECT(name, required, optional) KIND(name, do_##name, required, optional)
 static const struct effect_kind {
     const char *name, *what;

@@ -138,10 +138,7 @@ struct pipe_names {
     uint32_t count;
     size_t stride;
 };
-#define PIPE_NAMES(table, count)                                          \
-    {                                                                     \
-        (count) == 0 ? NULL : &(table)[0].name, count, sizeof((table)[0]) \
-    }
+#define PIPE_NAMES(table, count) {(count) == 0 ? NULL : &(table)[0].name, count, sizeof((table)[0])}
 /* The index of a name, or SIM_NONE. */
 uint32_t pipe_find(const struct pipe_names *names, struct span name);
 /* Write an unknown name, followed by the nearest valid name or else by all of them. */

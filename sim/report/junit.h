@@ -8,10 +8,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#define JUNIT_OPTION                                                                 \
-    {                                                                                \
-        "junit", 0, "FILE", "write the results to FILE as JUnit XML, for CI systems" \
-    }
+#define JUNIT_OPTION {"junit", 0, "FILE", "write the results to FILE as JUnit XML, for CI systems"}
 
 /* `suite` is the command, such as "sim run". Prints an error on failure. */
 bool junit_begin(const char *path, const char *suite);

@@ -65,27 +65,25 @@ static const struct guest_param verb_crash[] = {
                         .help = "kill the process, or cut the power of its machine"},
 };
 
-#define PLACE_FILE                                                                         \
-    {                                                                                      \
-        .name = "FILE", .kind = GUEST_WORD, .help = "a file name; log.* is the newest log" \
-    }
-#define PLACE_AT                                                    \
-    {                                                               \
-        .name = "at", .kind = GUEST_RATE, .flags = GUEST_KEYED,     \
-        .help = "position as a share of the file size, such as 70%" \
-    }
-#define PLACE_RECORD                                                  \
-    {                                                                 \
-        .name = "record", .kind = GUEST_NUMBER, .flags = GUEST_KEYED, \
-        .help = "number of a log record, from 1; -1 is the last one"  \
-    }
+#define PLACE_FILE \
+    {.name = "FILE", .kind = GUEST_WORD, .help = "a file name; log.* is the newest log"}
+#define PLACE_AT           \
+    {.name = "at",         \
+     .kind = GUEST_RATE,   \
+     .flags = GUEST_KEYED, \
+     .help = "position as a share of the file size, such as 70%"}
+#define PLACE_RECORD       \
+    {.name = "record",     \
+     .kind = GUEST_NUMBER, \
+     .flags = GUEST_KEYED, \
+     .help = "number of a log record, from 1; -1 is the last one"}
 
 /* The last parameter of every verb that has a FILE. */
-#define PLACE_NTH                                                                          \
-    {                                                                                      \
-        .name = "nth", .kind = GUEST_NUMBER, .flags = GUEST_KEYED,                         \
-        .help = "which of the matching data and log files, from 1; the count wraps around" \
-    }
+#define PLACE_NTH          \
+    {.name = "nth",        \
+     .kind = GUEST_NUMBER, \
+     .flags = GUEST_KEYED, \
+     .help = "which of the matching data and log files, from 1; the count wraps around"}
 
 static const struct guest_param verb_rot[] = {
     [SCN_PLACE_FILE] = PLACE_FILE,

@@ -154,7 +154,7 @@ static bool check_sites(const struct guest *guest, struct text *why)
 static bool check_parts(const struct guest_layout *layout, const struct guest_part *parts,
                         uint32_t depth, uint32_t *left, struct text *why)
 {
-    for (; depth<GUEST_PART_DEPTH_MAX && * left> 0 && parts->name != NULL; parts++) {
+    for (; depth < GUEST_PART_DEPTH_MAX && *left > 0 && parts->name != NULL; parts++) {
         bool nests = parts->kind == GUEST_PART_GROUP || parts->kind == GUEST_PART_LIST;
         const char *wrong = NULL;
 

@@ -3,10 +3,7 @@
 #include "base/array.h"
 #include "sim/world/file_events.h"
 
-#define KEY(key, what, text)                                                \
-    {                                                                       \
-        .name = (key), .kind = (what), .flags = GUEST_KEYED, .help = (text) \
-    }
+#define KEY(key, what, text) {.name = (key), .kind = (what), .flags = GUEST_KEYED, .help = (text)}
 
 const struct guest_param scn_cluster_params[] = {
     [SCN_CLUSTER_START] = {.name = "start",

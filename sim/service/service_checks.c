@@ -15,11 +15,9 @@
 /* So many requests of one kind cannot all fail by bad luck. */
 #define ATTEMPTS_ENOUGH 20u
 
-#define RESPONSIVE                                                                             \
-    {                                                                                          \
-        "responsive", "while there are no faults, a client that tries every server is served " \
-                      "within the recovery time"                                               \
-    }
+#define RESPONSIVE                                                                          \
+    {"responsive", "while there are no faults, a client that tries every server is served " \
+                   "within the recovery time"}
 const struct guest_check service_checks[SERVICE_ISOLATED + 1][SERVICE_CHECK_COUNT] = {
     [SERVICE_LINEARIZABLE] = {{"linearizable", "every operation appears to take effect at one "
                                                "moment between its request and its reply"},

@@ -15,10 +15,7 @@ static const struct guest_field ok_fields[] = {
     {.name = "id", .at = SERVICE_AT_ID, .bytes = 8},
     {.name = "value", .at = SERVICE_AT_REPLY_VALUE, .bytes = 8}};
 
-#define RECORD(name, fields)              \
-    {                                     \
-        name, fields, ARRAY_COUNT(fields) \
-    }
+#define RECORD(name, fields) {name, fields, ARRAY_COUNT(fields)}
 static const struct guest_record requests[] = {
     [SERVICE_GET] = RECORD("CLIENT_GET", id_fields),
     [SERVICE_PUT] = RECORD("CLIENT_PUT", value_fields),

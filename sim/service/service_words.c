@@ -38,18 +38,9 @@ void service_set_verb(const struct guest_run *run, struct service_task *task, ui
 
 /* ---- operations ---- */
 
-#define KEY                                                   \
-    {                                                         \
-        "KEY", GUEST_WORD, PARAM_LIMITED, "1..31", NULL, NULL \
-    }
-#define NUMBER(name)                                      \
-    {                                                     \
-        name, GUEST_WORD, PARAM_INTEGER, NULL, NULL, NULL \
-    }
-#define VIA                                                                    \
-    {                                                                          \
-        "via", GUEST_ROLE, GUEST_KEYED, NULL, NULL, "send only to this server" \
-    }
+#define KEY          {"KEY", GUEST_WORD, PARAM_LIMITED, "1..31", NULL, NULL}
+#define NUMBER(name) {name, GUEST_WORD, PARAM_INTEGER, NULL, NULL, NULL}
+#define VIA          {"via", GUEST_ROLE, GUEST_KEYED, NULL, NULL, "send only to this server"}
 static const struct guest_param no_params[] = {VIA};
 static const struct guest_param key_params[] = {KEY, VIA};
 static const struct guest_param value_params[] = {NUMBER("VALUE"), VIA};

@@ -211,10 +211,7 @@ struct call {
     void (*own)(void);
     void *real; /* where the pointer to the real function is stored */
 };
-#define OWN(function)                                             \
-    {                                                             \
-#function, (void (*)(void))own_##function, &real.function \
-    }
+#define OWN(function) {#function, (void (*)(void))own_##function, &real.function}
 static const struct call calls[] = {OWN(malloc), OWN(calloc),       OWN(realloc),       OWN(free),
                                     OWN(time),   OWN(gettimeofday), OWN(clock_gettime), OWN(rand),
                                     OWN(random), OWN(getrandom),    OWN(getentropy),

@@ -24,7 +24,7 @@ unsigned char *breaks_reached;
 static struct shared {
     int line;    /* of the assertion that failed */
     unsigned at; /* which test of a batch runs */
-} * shared;
+} *shared;
 
 struct asked {
     unsigned test;

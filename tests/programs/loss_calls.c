@@ -48,7 +48,7 @@ static int show(const char *path, const struct stat *status, int kind, struct FT
     return len < 0;
 }
 
-static int delete (const char *path, const struct stat *status, int kind, struct FTW *place)
+static int delete(const char *path, const struct stat *status, int kind, struct FTW *place)
 {
     (void)status;
     (void)kind;

@@ -8,9 +8,9 @@
 
 #define DIGEST \
     "terrarium.jaas=Server { M required user_bob=pw user_super=pw \"user_eve@mail\"=pw; };\n"
-#define KERBEROS   "terrarium.jaas=Server { Krb5LoginModule required useKeyTab=true principal=z; };\n"
-#define REQUIRED   "sessionRequireClientSASLAuth=true\n"
-#define ALLOWED    "allowSaslFailedClients=true\n"
+#define KERBEROS "terrarium.jaas=Server { Krb5LoginModule required useKeyTab=true principal=z; };\n"
+#define REQUIRED "sessionRequireClientSASLAuth=true\n"
+#define ALLOWED  "allowSaslFailedClients=true\n"
 #define TIMEOUT_MS 12000
 
 static struct mem_heap heap;

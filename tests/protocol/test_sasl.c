@@ -7,10 +7,7 @@
 #include <check.h>
 #include <stdio.h>
 
-#define TEXT(literal)                                   \
-    {                                                   \
-        (const uint8_t *)(literal), sizeof(literal) - 1 \
-    }
+#define TEXT(literal) {(const uint8_t *)(literal), sizeof(literal) - 1}
 
 static const struct sasl_user users[] = {{TEXT("bob"), TEXT("outdated")},
                                          {TEXT("bob"), TEXT("secret")},

@@ -73,7 +73,7 @@ static void set(struct tree *tree, int64_t zxid, const char *path, int32_t versi
           zxid);
 }
 
-static void delete (struct tree *tree, int64_t zxid, const char *path)
+static void delete(struct tree *tree, int64_t zxid, const char *path)
 {
     apply(tree, (struct txn){.header.type = OP_DELETE, .path = span_text(path)}, zxid);
 }
@@ -114,7 +114,7 @@ END_TEST
 START_TEST(test_any_write_of_the_epoch_is_a_proof_while_its_leader_leads)
 {
     share();
-    delete (world.new, 5, "/c");
+    delete(world.new, 5, "/c");
     ck_assert(is_proven(4, true));
     ck_assert(!is_proven(4, false));
 }
@@ -153,10 +153,10 @@ END_TEST
 START_TEST(test_an_equal_tree_is_proven_by_its_digest)
 {
     share();
-    delete (world.old, 5, "/c");
-    delete (world.new, 5, "/c");
+    delete(world.old, 5, "/c");
+    delete(world.new, 5, "/c");
     ck_assert(is_proven(5, false));
-    delete (world.old, 6, "/a/b");
+    delete(world.old, 6, "/a/b");
     create(world.new, 6, "/d");
     ck_assert(!is_proven(6, false));
 }
@@ -202,7 +202,7 @@ START_TEST(test_uncommitted_writes_do_not_hide_a_proof)
 {
     share();
     set(world.old, 5, "/c", 2);
-    delete (world.old, 6, "/c");
+    delete(world.old, 6, "/c");
     create(world.new, zxid_make(1, 1), "/d");
 
     ck_assert(is_proven(3, false));

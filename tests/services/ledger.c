@@ -231,16 +231,15 @@ static enum err build(struct guest_run *run, struct text *why)
     return ERR_OK;
 }
 
-#define LEDGER(word, service_kind, dedup, template)                                       \
-    &(const struct guest)                                                                 \
-    {                                                                                     \
-        .name = word, .summary = "a primary with one file", GUEST_TABLE(option, options), \
-        GUEST_TABLE(record, records), .server_name = server_name, .build = build,         \
-        .worlds = template, .service = &(const struct service)                            \
-        {                                                                                 \
-            service_kind, dedup, 0, 0                                                     \
-        }                                                                                 \
-    }
+#define LEDGER(word, service_kind, dedup, template)             \
+    &(const struct guest){.name = word,                         \
+                          .summary = "a primary with one file", \
+                          GUEST_TABLE(option, options),         \
+                          GUEST_TABLE(record, records),         \
+                          .server_name = server_name,           \
+                          .build = build,                       \
+                          .worlds = template,                   \
+                          .service = &(const struct service){service_kind, dedup, 0, 0}}
 #define BOTH(word, kind) \
     LEDGER(word, kind, false, worlds), LEDGER(word "-dedup", kind, true, worlds)
 

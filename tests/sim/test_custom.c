@@ -28,7 +28,7 @@ static char room[300];
 static struct stored {
     int64_t values[CUSTOM_WRITES_PER_KEY];
     uint32_t count;
-} * store;
+} *store;
 
 static void start(void)
 {

@@ -19,7 +19,7 @@ static size_t word_cut(void *state, bool from_dialer, struct span input, struct 
     record->key = input.at[1];
     record->field_count = 1;
     record->fields[0].name = "count";
-    record->fields[0].value = (int64_t)++ * count;
+    record->fields[0].value = (int64_t)++*count;
     record->essential = true;
     return 1u + input.at[0];
 }

@@ -8,10 +8,7 @@ static const struct {
     size_t len;
     bool valid;
 } rules[] = {
-#define PATH(text, valid)             \
-    {                                 \
-        text, sizeof(text) - 1, valid \
-    }
+#define PATH(text, valid) {text, sizeof(text) - 1, valid}
     PATH("", false),
     PATH("/", true),
     PATH("a", false),

@@ -35,7 +35,7 @@ struct call {
 #undef MODELLED
 #undef OTHERWISE
 
-#define MODELLED(name, handler)               [SYS_##name] = {SUPPORT_MODELLED, 0, call_##handler, #name, NULL},
+#define MODELLED(name, handler) [SYS_##name] = {SUPPORT_MODELLED, 0, call_##handler, #name, NULL},
 #define OTHERWISE(name, support, error, note) [SYS_##name] = {support, error, NULL, #name, note},
 static const struct call calls[] = {
 #include "sim/programs/kernel/calls.h"

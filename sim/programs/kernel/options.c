@@ -51,14 +51,9 @@ static const struct option modelled[] = {
 };
 #undef AT
 
-#define FLAG(option_level, option_name, value)    \
-    {                                             \
-        option_level, option_name, value, 0, 0, 0 \
-    }
+#define FLAG(option_level, option_name, value) {option_level, option_name, value, 0, 0, 0}
 #define NUMBER(option_level, option_name, value, from, to) \
-    {                                                      \
-        option_level, option_name, value, from, to, 0      \
-    }
+    {option_level, option_name, value, from, to, 0}
 /* These are remembered, and have no effect. */
 static const struct option harmless[] = {
     /* They choose when and in what pieces data leaves. The model sends at once, and the delays of a
@@ -110,10 +105,7 @@ static const struct option harmless[] = {
 _Static_assert(ARRAY_COUNT(harmless) <= SOCKET_HARMLESS_MAX, "raise SOCKET_HARMLESS_MAX");
 
 /* Names for the report. Other unsupported options appear there with their numbers. */
-#define X(level, name)     \
-    {                      \
-        level, name, #name \
-    }
+#define X(level, name) {level, name, #name}
 static const struct {
     int level, name;
     const char *text;

@@ -29,14 +29,10 @@ struct run_actions {
 };
 struct run_actions *actions_of(const struct run *run);
 
-#define ACTION_TARGET_PARAM(more)                                         \
-    {                                                                     \
-        .name = "WHO", .kind = GUEST_ROLE, .flags = PARAM_TARGET | (more) \
-    }
-#define ACTION_TIMEOUT_PARAM(what)                                                    \
-    {                                                                                 \
-        "timeout", GUEST_TIME, GUEST_KEYED | PARAM_LIMITED, "1ms..10m", "10s", (what) \
-    }
+#define ACTION_TARGET_PARAM(more) \
+    {.name = "WHO", .kind = GUEST_ROLE, .flags = PARAM_TARGET | (more)}
+#define ACTION_TIMEOUT_PARAM(what) \
+    {"timeout", GUEST_TIME, GUEST_KEYED | PARAM_LIMITED, "1ms..10m", "10s", (what)}
 
 /* ---- action.c: the timeline, the evidence and the obligations of all actions ---- */
 

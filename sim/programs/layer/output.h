@@ -116,11 +116,11 @@ enum guest_truth output_ask_advanced(struct guest_run *run, const struct guest_v
 enum err output_run_input(struct guest_run *run, const struct guest_call *call);
 enum err output_run_signal(struct guest_run *run, const struct guest_call *call);
 
-#define OUTPUT_BY_PARAM                                                            \
-    {                                                                              \
-        .name = "by", .kind = GUEST_ROLE, .flags = GUEST_KEYED | PARAM_WITH_TWINS, \
-        .help = "only these programs count"                                        \
-    }
+#define OUTPUT_BY_PARAM                       \
+    {.name = "by",                            \
+     .kind = GUEST_ROLE,                      \
+     .flags = GUEST_KEYED | PARAM_WITH_TWINS, \
+     .help = "only these programs count"}
 
 /* The reader with the same arguments as `like`, up to date; NULL when out of memory. `by` is the
  * condition's option by=, or NULL. */

@@ -104,11 +104,11 @@ struct image {
                  sizeof(SYMBOL_TIME)];
 };
 #define AT(member) offsetof(struct image, member)
-#define FUNCTION(name_at, code_at)                                                           \
-    {                                                                                        \
-        .st_name = (name_at), .st_info = ELF64_ST_INFO(STB_GLOBAL, STT_FUNC), .st_shndx = 1, \
-        .st_value = (code_at)                                                                \
-    }
+#define FUNCTION(name_at, code_at)                   \
+    {.st_name = (name_at),                           \
+     .st_info = ELF64_ST_INFO(STB_GLOBAL, STT_FUNC), \
+     .st_shndx = 1,                                  \
+     .st_value = (code_at)}
 #define NAME_OF_DAY (1 + sizeof(NAME) + sizeof(SYMBOL) + sizeof(VERSION))
 
 static const struct image image = {

@@ -402,7 +402,7 @@ static void sort_by_time(struct run_story *story)
         for (struct run_story_line *at = &story->faults[i];
              at > story->faults && at[-1].at_us > at->at_us; at--) {
             const struct run_story_line line = *at;
-            char(*plain)[RUN_STORY_PLAIN_BYTES] = &story->plain_faults[at - story->faults];
+            char (*plain)[RUN_STORY_PLAIN_BYTES] = &story->plain_faults[at - story->faults];
             char words[RUN_STORY_PLAIN_BYTES];
 
             memcpy(words, plain[0], sizeof(words));

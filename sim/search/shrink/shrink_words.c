@@ -355,7 +355,7 @@ static bool try_quantity(struct shrink *shrink, uint32_t line, uint32_t at,
         uint32_t old = roughness(quantity, quantity->value);
         uint32_t new = roughness(quantity, values[i]);
 
-        if (quantity->is_time && (new > old || (new == old &&values[i] >= quantity->value))) {
+        if (quantity->is_time && (new > old || (new == old && values[i] >= quantity->value))) {
             continue;
         }
         /* With a timeout of 0, a protocol may spin at one instant for the whole time limit. */

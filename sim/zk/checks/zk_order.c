@@ -152,7 +152,8 @@ static void after_serving(struct zk_run *zk, uint32_t process, const struct effe
 const struct zk_family zk_order_family = {
     .checks = ZK_CHECK_BIT(ONE_LEADER) | ZK_CHECK_BIT(PREFIX) | ZK_CHECK_BIT(AGREEMENT) |
               ZK_CHECK_BIT(ONE_HISTORY),
-    .on_trace =
-        {[TRACE_PROPOSE] = on_propose, [TRACE_COMMIT] = on_commit, [TRACE_APPLY] = on_apply},
+    .on_trace = {[TRACE_PROPOSE] = on_propose,
+                 [TRACE_COMMIT] = on_commit,
+                 [TRACE_APPLY] = on_apply},
     .after_trace = {[TRACE_APPLY] = after_apply, [TRACE_SERVING] = after_serving},
 };

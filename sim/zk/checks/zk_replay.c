@@ -145,7 +145,7 @@ static void differ_in_bytes(struct zk_replay *replay, const struct replay_conn *
     char buffer[220];
     struct text text;
 
-    while (from < old.len && from < new.len &&old.at[from] == new.at[from]) {
+    while (from < old.len && from < new.len && old.at[from] == new.at[from]) {
         from++;
     }
     for (size_t back = 0; back < BEFORE_BYTES && from > 0 && old.at[from - 1] != ' '; back++) {

@@ -19,12 +19,15 @@ void zk_replay_end(struct zk_run *zk);
 
 extern const struct guest_param zk_connection_params[5];
 enum err zk_run_connection(struct guest_run *run, const struct guest_call *call);
-#define ZK_VERB_CONNECTION                                                            \
-    {                                                                                 \
-        "connection", GUEST_ON_NONE, false, false, zk_connection_params, 5,           \
-            "connection {N} of a recorded client: {EVENT}[ {TEXT}][ the bytes {raw}]" \
-            "[, or a longer response with any zxid{-p}]",                             \
-            zk_run_connection                                                         \
-    }
+#define ZK_VERB_CONNECTION                                                     \
+    {"connection",                                                             \
+     GUEST_ON_NONE,                                                            \
+     false,                                                                    \
+     false,                                                                    \
+     zk_connection_params,                                                     \
+     5,                                                                        \
+     "connection {N} of a recorded client: {EVENT}[ {TEXT}][ the bytes {raw}]" \
+     "[, or a longer response with any zxid{-p}]",                             \
+     zk_run_connection}
 
 #endif

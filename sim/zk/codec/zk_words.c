@@ -90,15 +90,9 @@ static const struct guest_word vote_words[] = {
 
 /* Offsets of fields: on the client and election ports after the length of the frame; on the quorum
  * port in the packet itself, whose data begin at byte 16. */
-#define FIELD(text, place, length)                       \
-    {                                                    \
-        .name = (text), .at = (place), .bytes = (length) \
-    }
+#define FIELD(text, place, length) {.name = (text), .at = (place), .bytes = (length)}
 
-#define PACKET_TYPE                                                \
-    {                                                              \
-        .name = "type", .words = packet_words, .at = 0, .bytes = 4 \
-    }
+#define PACKET_TYPE {.name = "type", .words = packet_words, .at = 0, .bytes = 4}
 
 static const struct guest_field xid_fields[] = {FIELD("xid", 4, 4)};
 static const struct guest_field sync_fields[] = {
@@ -145,10 +139,7 @@ static const struct guest_field vote_fields[] = {
     {.name = "state", .words = vote_words, .at = 4, .bytes = 4},
 };
 
-#define RECORD(name, fields)              \
-    {                                     \
-        name, fields, ARRAY_COUNT(fields) \
-    }
+#define RECORD(name, fields) {name, fields, ARRAY_COUNT(fields)}
 
 const struct guest_record zk_records[] = {
     /* client port */

@@ -16,11 +16,11 @@
          .kind = GUEST_WORD,                                                      \
          .flags = GUEST_KEYED,                                                    \
          .help = "the HOST:PORT of the caller"},                                  \
-    {                                                                             \
-        .name = "caller", .kind = GUEST_CHOICE, .flags = GUEST_KEYED,             \
-        .words = "remote|indirect|token",                                         \
-        .help = "the caller is on another host, on loopback, or has the token"    \
-    }
+        {.name = "caller",                                                        \
+         .kind = GUEST_CHOICE,                                                    \
+         .flags = GUEST_KEYED,                                                    \
+         .words = "remote|indirect|token",                                        \
+         .help = "the caller is on another host, on loopback, or has the token"}
 #define ZK_CALLER_PARAM_COUNT 3u
 
 /* ---- zk_planned.c ---- */

@@ -359,14 +359,9 @@ enum stat_param {
     STAT_MZXID,
     STAT_PZXID
 };
-#define STAT_NUMBER(text, what)                                                \
-    {                                                                          \
-        .name = text, .kind = GUEST_NUMBER, .flags = GUEST_KEYED, .help = what \
-    }
-#define STAT_ZXID(text, what)                                              \
-    {                                                                      \
-        .name = text, .kind = GUEST_OP, .flags = GUEST_KEYED, .help = what \
-    }
+#define STAT_NUMBER(text, what) \
+    {.name = text, .kind = GUEST_NUMBER, .flags = GUEST_KEYED, .help = what}
+#define STAT_ZXID(text, what) {.name = text, .kind = GUEST_OP, .flags = GUEST_KEYED, .help = what}
 const struct guest_param zk_stat_params[10] = {
     [STAT_OP] = {.name = "OP", .kind = GUEST_OP},
     [STAT_VERSION] = STAT_NUMBER("version", "number of changes to the data"),

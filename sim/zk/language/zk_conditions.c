@@ -423,11 +423,8 @@ static enum guest_truth ask_synced(struct guest_run *run, const struct guest_val
 
 /* ---- the tree of servers ---- */
 
-#define NODE_PARAM                                                             \
-    {                                                                          \
-        .name = "PATH", .kind = GUEST_WORD, .flags = GUEST_NAMED | GUEST_PATH, \
-        .words = ZK_NODES_KNOWN                                                \
-    }
+#define NODE_PARAM \
+    {.name = "PATH", .kind = GUEST_WORD, .flags = GUEST_NAMED | GUEST_PATH, .words = ZK_NODES_KNOWN}
 static const struct guest_param value_params[] = {
     NODE_PARAM,
     {.name = "DATA", .kind = GUEST_TEXT},

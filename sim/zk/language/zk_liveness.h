@@ -37,18 +37,24 @@ extern const struct guest_param zk_available_params[1];
         "available", zk_available_params, 1, "a leader serves clients, with a quorum among {WHO}", \
             zk_ask_available                                                                       \
     }
-#define ZK_VERB_FORGIVE                                                                          \
-    {                                                                                            \
-        "forgive", GUEST_ON_NONE, false, false, zk_available_params, 1,                          \
-            "stop requiring {WHO} to keep acknowledged data, because the scenario corrupts the " \
-            "files on purpose",                                                                  \
-            zk_run_forgive                                                                       \
-    }
-#define ZK_VERB_INITIALIZE                                                            \
-    {                                                                                 \
-        "initialize", GUEST_ON_NONE, false, false, zk_available_params, 1,            \
-            "create the file that lets {WHO} vote without data after the next start", \
-            zk_run_initialize                                                         \
-    }
+#define ZK_VERB_FORGIVE                                                                   \
+    {"forgive",                                                                           \
+     GUEST_ON_NONE,                                                                       \
+     false,                                                                               \
+     false,                                                                               \
+     zk_available_params,                                                                 \
+     1,                                                                                   \
+     "stop requiring {WHO} to keep acknowledged data, because the scenario corrupts the " \
+     "files on purpose",                                                                  \
+     zk_run_forgive}
+#define ZK_VERB_INITIALIZE                                                     \
+    {"initialize",                                                             \
+     GUEST_ON_NONE,                                                            \
+     false,                                                                    \
+     false,                                                                    \
+     zk_available_params,                                                      \
+     1,                                                                        \
+     "create the file that lets {WHO} vote without data after the next start", \
+     zk_run_initialize}
 
 #endif

@@ -6,20 +6,17 @@
 
 /* ---- verbs ---- */
 
-#define PATH_PARAM                                              \
-    {                                                           \
-        .name = "PATH", .kind = GUEST_WORD, .flags = GUEST_PATH \
-    }
-#define WAIT_PARAM                                                                     \
-    {                                                                                  \
-        .name = "wait", .kind = GUEST_TIME, .flags = GUEST_KEYED,                      \
-        .help = "maximum time to wait; 0s does not wait; by default there is no limit" \
-    }
-#define HOLD_PARAM                                                \
-    {                                                             \
-        .name = "hold", .kind = GUEST_TIME, .flags = GUEST_KEYED, \
-        .help = "release automatically after this time"           \
-    }
+#define PATH_PARAM {.name = "PATH", .kind = GUEST_WORD, .flags = GUEST_PATH}
+#define WAIT_PARAM         \
+    {.name = "wait",       \
+     .kind = GUEST_TIME,   \
+     .flags = GUEST_KEYED, \
+     .help = "maximum time to wait; 0s does not wait; by default there is no limit"}
+#define HOLD_PARAM         \
+    {.name = "hold",       \
+     .kind = GUEST_TIME,   \
+     .flags = GUEST_KEYED, \
+     .help = "release automatically after this time"}
 
 const struct guest_param zk_lock_params[6] = {
     PATH_PARAM,

@@ -32,10 +32,8 @@ extern const struct guest_param zk_enqueue_params[2];
 extern const struct guest_param zk_count_params[2];
 extern const struct guest_param zk_claim_is_params[2];
 
-#define ZK_RECIPE(name, params, count, help, run)                   \
-    {                                                               \
-        name, GUEST_ON_CLIENT, true, true, params, count, help, run \
-    }
+#define ZK_RECIPE(name, params, count, help, run) \
+    {name, GUEST_ON_CLIENT, true, true, params, count, help, run}
 
 #define ZK_VERBS_RECIPES                                                                           \
     ZK_RECIPE("lock", zk_lock_params, 6,                                                           \
@@ -74,12 +72,10 @@ extern const struct guest_param zk_claim_is_params[2];
                   zk_run_dequeue),                                                                 \
         ZK_RECIPE("count", zk_count_params, 2, "add {by} to the counter {PATH}", zk_run_count)
 
-#define ZK_RECIPE_CONDITION                                                                    \
-    {                                                                                          \
-        "claim", zk_claim_is_params, 2,                                                        \
-            "the last state of {CLAIM} that was reported to its client is {HOW} (held, lost, " \
-            "doubt: possibly lost, back: released)",                                           \
-            zk_ask_claim                                                                       \
-    }
+#define ZK_RECIPE_CONDITION                                                             \
+    {"claim", zk_claim_is_params, 2,                                                    \
+     "the last state of {CLAIM} that was reported to its client is {HOW} (held, lost, " \
+     "doubt: possibly lost, back: released)",                                           \
+     zk_ask_claim}
 
 #endif

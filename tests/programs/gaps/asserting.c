@@ -32,7 +32,7 @@ int main(int argc, char **argv)
     clearenv();
     process = 2 * (fork() == 0);
     process += fork() == 0;
-    dprintf(1, "random %lx\n", ((uint64_t(*)(void))dlsym(library, "fuzz_get_random"))());
+    dprintf(1, "random %lx\n", ((uint64_t (*)(void))dlsym(library, "fuzz_get_random"))());
     for (int i = 0; i < 5; i++) {
         const int len = sprintf(text,
                                 "{\"antithesis_assert\":\n{\"assert_type\":\"always\",\"hit\":true,"

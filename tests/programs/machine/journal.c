@@ -11,7 +11,7 @@ int main(int count, char **words)
     const long requests = strcmp(words[2], "fsync") == 0 ? 2 : 1;
     struct iocb change = {.aio_lio_opcode = IOCB_CMD_PWRITE,
                           .aio_fildes = file,
-                          .aio_buf = (size_t) "kept",
+                          .aio_buf = (size_t)"kept",
                           .aio_nbytes = 4,
                           .aio_rw_flags = strcmp(words[2], "dsync") == 0 ? RWF_DSYNC : 0};
     struct iocb sync = {.aio_lio_opcode = IOCB_CMD_FSYNC, .aio_fildes = file};

@@ -16,9 +16,9 @@
 #define POSITION_OF_ROWS    2
 #define POSITION_OF_NUMBERS 1000
 
-static const mode_t modes[] = {
-    [PROC_TEXT] = S_IFREG | 0444, [PROC_SETTING] = S_IFREG | 0644, [PROC_REAL] = S_IFREG | 0444,
-    [PROC_LINK] = S_IFLNK | 0777, [PROC_FOLDER] = S_IFDIR | 0555,  [PROC_MISSING] = S_IFREG};
+static const mode_t modes[] = {[PROC_TEXT] = S_IFREG | 0444,   [PROC_SETTING] = S_IFREG | 0644,
+                               [PROC_REAL] = S_IFREG | 0444,   [PROC_LINK] = S_IFLNK | 0777,
+                               [PROC_FOLDER] = S_IFDIR | 0555, [PROC_MISSING] = S_IFREG};
 
 static uint64_t inode_of(const char *path)
 {

@@ -87,29 +87,15 @@ static enum err run_verb(struct guest_run *run, const struct guest_call *call)
     return ERR_OK;
 }
 
-#define PARAM(text, type)                   \
-    {                                       \
-        .name = #text, .kind = GUEST_##type \
-    }
-#define CHOICE(text, choices)                                   \
-    {                                                           \
-        .name = #text, .kind = GUEST_CHOICE, .words = (choices) \
-    }
-#define FOLDER                                                                \
-    {                                                                         \
-        "folder", GUEST_CHOICE, GUEST_OPTIONAL, "data|log|conf", "data", NULL \
-    }
+#define PARAM(text, type)     {.name = #text, .kind = GUEST_##type}
+#define CHOICE(text, choices) {.name = #text, .kind = GUEST_CHOICE, .words = (choices)}
+#define FOLDER      {"folder", GUEST_CHOICE, GUEST_OPTIONAL, "data|log|conf", "data", NULL}
 #define PARAMS(...) ((const struct guest_param[]){__VA_ARGS__})
-#define VERB(text, ...)                                                                      \
-    {                                                                                        \
-#text, GUEST_ON_SERVER, true, true, PARAMS(__VA_ARGS__), COUNT(PARAMS(__VA_ARGS__)), \
-            #text, run_verb                                                                  \
-    }
-#define BARE_VERB(text)                                              \
-    {                                                                \
-#text, GUEST_ON_SERVER, true, true, NULL, 0, #text, run_verb \
-    }
-#define EXTENT PARAM(offset, NUMBER), PARAM(size, NUMBER)
+#define VERB(text, ...)                                                                   \
+    {#text, GUEST_ON_SERVER, true, true, PARAMS(__VA_ARGS__), COUNT(PARAMS(__VA_ARGS__)), \
+     #text, run_verb}
+#define BARE_VERB(text) {#text, GUEST_ON_SERVER, true, true, NULL, 0, #text, run_verb}
+#define EXTENT          PARAM(offset, NUMBER), PARAM(size, NUMBER)
 
 static const struct guest_verb verbs[] = {
     [VERB_FREPLACE] = VERB(freplace, PARAM(file, WORD), PARAM(size, NUMBER), FOLDER),
