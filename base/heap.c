@@ -94,8 +94,7 @@ static inline uint64_t heap_least(const struct heap_item *at, uint64_t child, ui
 
 /* Sift `item` down from the empty slot at the root. A newly scheduled item is usually due soon, so
  * it rarely sinks far. */
-static inline __attribute__((always_inline)) void heap_fill(struct heap *heap,
-                                                            struct heap_item item)
+[[gnu::always_inline]] static inline void heap_fill(struct heap *heap, struct heap_item item)
 {
     struct heap_item *at = heap->at;
     uint64_t end = heap->count + 1;

@@ -9,7 +9,7 @@
 /* ---- pieces ---- */
 
 /* These are always inlined, because constant lengths and bases make them many times faster. */
-#define INLINE static inline __attribute__((always_inline))
+#define INLINE [[gnu::always_inline]] static inline
 
 INLINE void put_span(struct json *json, struct span piece)
 {

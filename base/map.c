@@ -13,7 +13,6 @@
 #include "base/hash.h"
 #include "base/minmax.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 struct map_slot {

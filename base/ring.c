@@ -3,7 +3,6 @@
 #include "base/ensure.h"
 #include "base/minmax.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define RING_ROOM_FIRST 8u

@@ -5,8 +5,6 @@
 #include "base/span.h"
 #include "base/text.h"
 
-#include <stdbool.h>
-
 #define SECRETS_MASK "***"
 
 /* The offset after the first word in `text` that announces a secret; 0 if there is none. */

@@ -135,7 +135,7 @@ static uint8_t *fx_make_room(struct fx *fx, size_t len)
     return fx->chunk->at;
 }
 
-static inline __attribute__((always_inline)) uint8_t *fx_room(struct fx *fx, size_t len)
+[[gnu::always_inline]] static inline uint8_t *fx_room(struct fx *fx, size_t len)
 {
     if (__builtin_expect(fx->chunk != NULL && len <= fx->chunk->room - fx->chunk_len, 1)) {
         uint8_t *at = fx->chunk->at + fx->chunk_len;
@@ -148,7 +148,7 @@ static inline __attribute__((always_inline)) uint8_t *fx_room(struct fx *fx, siz
 
 /* Inlined into every emitter, like fx_store: passing a 64-byte struct by value costs more than the
  * work itself. */
-static inline __attribute__((always_inline)) struct span fx_keep(struct fx *fx, struct span span)
+[[gnu::always_inline]] static inline struct span fx_keep(struct fx *fx, struct span span)
 {
     uint8_t *at = span.len == 0 ? NULL : fx_room(fx, span.len);
 
@@ -227,7 +227,7 @@ static inline struct effect *fx_slot(struct fx *fx)
     return fx->failed ? NULL : &fx->list[fx->count++];
 }
 
-static inline __attribute__((always_inline)) void fx_store(struct fx *fx, struct effect effect)
+[[gnu::always_inline]] static inline void fx_store(struct fx *fx, struct effect effect)
 {
     struct effect *slot = fx_slot(fx);
 

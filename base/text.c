@@ -64,8 +64,8 @@ void text_quoted(struct text *text, struct span span)
 
 /* Write `value` in `base`, right-aligned, into `digits`; returns the number of digits. Always
  * inlined, because division by a constant is many times faster than division by a variable. */
-static inline __attribute__((always_inline)) uint32_t text_digits(uint64_t value, uint32_t base,
-                                                                  char digits[TEXT_DIGITS_MAX])
+[[gnu::always_inline]] static inline uint32_t text_digits(uint64_t value, uint32_t base,
+                                                          char digits[TEXT_DIGITS_MAX])
 {
     uint32_t count = 0;
 
@@ -76,8 +76,8 @@ static inline __attribute__((always_inline)) uint32_t text_digits(uint64_t value
     return count;
 }
 
-static inline __attribute__((always_inline)) void text_number(struct text *text, uint64_t value,
-                                                              uint32_t base)
+[[gnu::always_inline]] static inline void text_number(struct text *text, uint64_t value,
+                                                      uint32_t base)
 {
     char digits[TEXT_DIGITS_MAX];
     uint32_t count = text_digits(value, base, digits);

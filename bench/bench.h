@@ -4,7 +4,6 @@
 
 #include "base/span.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 struct memory_block {
     struct list link;
 };
-_Static_assert(sizeof(struct memory_block) % 16 == 0, "blocks are aligned to 16");
+static_assert(sizeof(struct memory_block) % 16 == 0, "blocks are aligned to 16");
 
 static struct terrarium *memory_client(struct mem *mem)
 {

@@ -7,7 +7,6 @@
 #include "base/bytes.h"
 #include "base/text.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* The exit codes of docs/reference/commands.md. */

@@ -4,8 +4,6 @@
 
 #include "base/span.h"
 
-#include <stdbool.h>
-
 struct cli_text {
     char *at;
     size_t len;

@@ -7,7 +7,6 @@
 #define COMMAND_PLACES_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 /* Find a file or folder at `installed` below the prefix, or else at `built`, which is relative to
  * the folder of this program. */

@@ -111,10 +111,10 @@ void live_later(struct live *live, const struct input *in);
 void live_offer_later(struct live *live, uint32_t number);
 /* Something waits for the next turn of the loop, which must not block. */
 void live_keep_turning(struct live *live);
-void live_log(struct live *live, const char *level, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]] void live_log(struct live *live, const char *level,
+                                            const char *format, ...);
 /* The driver itself is out of memory: it exits at once, as in a crash. */
-void live_no_memory(struct live *live) __attribute__((noreturn));
+[[noreturn]] void live_no_memory(struct live *live);
 /* Log that the thread for `purpose` cannot be created. `status` is libuv's, a negative errno. */
 void live_tell_no_thread(struct live *live, const char *level, const char *purpose, int status);
 /* Returns `memory`; when that is NULL, live_no_memory. */

@@ -9,7 +9,6 @@
 
 #include "base/list.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -10,7 +10,6 @@
 #include "base/bytes.h"
 #include "base/splice.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What a port accepts. */

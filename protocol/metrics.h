@@ -14,7 +14,6 @@
 
 #include <stddef.h>
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Counters. The last METRIC_COUNTERS_39 came after 3.8, or exist only in Terrarium. None of them

@@ -4,7 +4,6 @@
  * libcheck therefore names the last location that was new. */
 #undef _mark_point /* tests/CMakeLists.txt renames it to tests_mark_point everywhere else */
 #include <check.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PLACES 65536u

@@ -6,7 +6,6 @@
 #ifndef TREE_CODE_H
 #define TREE_CODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ZK_CODE_MAP(X)                    \

@@ -14,8 +14,7 @@
  * below half of this. */
 #define INDEX_LOAD 4u
 
-_Static_assert(sizeof(struct index_line) == INDEX_LINE || sizeof(void *) < 8,
-               "a line of the cache");
+static_assert(sizeof(struct index_line) == INDEX_LINE || sizeof(void *) < 8, "a line of the cache");
 
 static uint32_t index_log2(uint32_t value)
 {

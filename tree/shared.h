@@ -17,7 +17,7 @@ struct shared_txn {
     bool has_crc;
     uint32_t text_crc; /* digest_text of the path and the value */
     struct span value; /* lies in `at`; empty if no znode may keep it */
-    _Alignas(uint64_t) uint8_t at[];
+    alignas(uint64_t) uint8_t at[];
 };
 
 /* Returns one reference, or NULL if there is no memory. */

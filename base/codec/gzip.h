@@ -10,8 +10,6 @@
 #include "base/err.h"
 #include "base/mem.h"
 
-#include <stdbool.h>
-
 struct gzip;
 
 /* NULL: out of memory. gzip_drop(NULL) is allowed. */

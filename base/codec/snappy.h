@@ -10,8 +10,6 @@
 #include "base/mem.h"
 #include "base/span.h"
 
-#include <stdbool.h>
-
 #define SNAPPY_BLOCK_MAX (4u << 20) /* bytes per block, compressed or not; usually 32 KiB */
 
 struct unsnappy;

@@ -5,8 +5,6 @@
 
 #include "base/span.h"
 
-#include <stdbool.h>
-
 /* X(NAME, "name in Java", OpenSSL's function) */
 #define SUMS_DIGEST_MAP(X)                       \
     X(SHA1, "SHA-1", EVP_sha1)                   \

@@ -5,7 +5,6 @@
 #include "base/bytes.h"
 #include "live/tls.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct addrinfo;

@@ -32,11 +32,11 @@ struct check {
 /* Added to the line numbers of dynamicConfigFile, to distinguish them from the configuration's. */
 #define CHECK_MEMBERS_LINE 0x1000000u
 
-#define CHECK_LIKE(at) __attribute__((format(printf, at, (at) + 1)))
+#define CHECK_LIKE(at) [[gnu::format(printf, at, (at) + 1)]]
 
 /* Report a finding. `line` 0: not about a line of the configuration. */
-void check_error(struct check *check, uint32_t line, const char *format, ...) CHECK_LIKE(3);
-void check_warning(struct check *check, uint32_t line, const char *format, ...) CHECK_LIKE(3);
+CHECK_LIKE(3) void check_error(struct check *check, uint32_t line, const char *format, ...);
+CHECK_LIKE(3) void check_warning(struct check *check, uint32_t line, const char *format, ...);
 
 /* Whether an operator must act before the restart. */
 enum check_need {
@@ -46,12 +46,13 @@ enum check_need {
 /* Report that this release treats an installation differently than the previous release or Apache
  * did, as "CHANGE. Upgrade step: STEP". `format` gives the change. Report it only where the
  * settings or the files show that the installation may be affected. */
+CHECK_LIKE(5)
 void check_upgrade(struct check *check, uint32_t line, enum check_need need, const char *step,
-                   const char *format, ...) CHECK_LIKE(5);
+                   const char *format, ...);
 /* An error that the previous release or Apache did not have. For an installation with data,
  * `remedy` is printed as its upgrade step. */
-void check_refuse(struct check *check, uint32_t line, const char *remedy, const char *format, ...)
-    CHECK_LIKE(4);
+CHECK_LIKE(4)
+void check_refuse(struct check *check, uint32_t line, const char *remedy, const char *format, ...);
 
 /* The line of the setting that counts for this key: the last in the file, or else a later one. 0
  * when there is none. */

@@ -7,7 +7,6 @@
 #include "cli/server/server_log.h"
 #include "protocol/config/config.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Room for a file and for the settings that are appended to it. */

@@ -8,7 +8,6 @@
 #ifndef CLI_SERVER_SPELLING_H
 #define CLI_SERVER_SPELLING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns true and writes advice to `why` if `path` has no data but a mangled spelling of it does,

@@ -3,7 +3,6 @@
 #ifndef CLI_SERVER_SYSTEMD_H
 #define CLI_SERVER_SYSTEMD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Is `fd` connected to the journal? Then lines begin with <PRIORITY>. */

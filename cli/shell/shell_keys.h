@@ -5,8 +5,6 @@
 #include "cli/shell/shell_login.h"
 #include "live/tls.h"
 
-#include <stdbool.h>
-
 #define SHELL_KEYS_BYTES 16384u
 
 /* The text of a client configuration. Add Java properties ("-Dzookeeper.x=y") first, because later

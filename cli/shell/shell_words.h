@@ -8,7 +8,6 @@
 #ifndef CLI_SHELL_SHELL_WORDS_H
 #define CLI_SHELL_SHELL_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

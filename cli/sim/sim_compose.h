@@ -6,7 +6,6 @@
 #include "command/command.h"
 
 #include <limits.h>
-#include <stdbool.h>
 
 #define COMPOSE_IMAGE_OPTION    \
     {"image", 0, "NAME=SOURCE", \

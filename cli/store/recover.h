@@ -12,7 +12,6 @@
 #include "protocol/store/store_mark.h"
 #include "tree/txn.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RECOVER_PATH_MAX 2048u

@@ -9,7 +9,7 @@
 
 #define JAAS_BYTES_MAX 6000u /* it shares ZK_CONFIG_MAX with the other settings */
 
-_Static_assert(TESTING_USERS_MAX == ZK_ACCESS_USERS_MAX, "the limit is that of users=");
+static_assert(TESTING_USERS_MAX == ZK_ACCESS_USERS_MAX, "the limit is that of users=");
 
 /* Append to the text of a quoted scenario word. */
 static void put_escaped(struct bytes *out, struct span part)

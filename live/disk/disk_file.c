@@ -254,7 +254,7 @@ static struct disk_open *disk_open(struct disk_lane *lane, const char *path)
 static void disk_write_zeros(struct disk_open *open, uint64_t to)
 {
     /* Not const, which would store it in the program file. */
-    static _Alignas(DISK_BLOCK) uint8_t zeros[65536];
+    alignas(DISK_BLOCK) static uint8_t zeros[65536];
     uint64_t from = MAX(open->padded, open->end);
 
     if (open->direct) { /* whole blocks; `padded` is past the block that contains the end */

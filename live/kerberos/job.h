@@ -30,8 +30,8 @@ struct job *job_take(struct list *jobs);
 
 /* Set the outcome and the reason. Bytes other than printable ASCII become question marks, because
  * the library's messages quote names from a peer's token. */
-void job_fail(struct job_result *result, enum kerberos_outcome outcome, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]] void job_fail(struct job_result *result,
+                                            enum kerberos_outcome outcome, const char *format, ...);
 
 /* The wall clock, by which tickets expire. */
 int64_t job_now_ms(void);

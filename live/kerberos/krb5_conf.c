@@ -43,8 +43,7 @@ struct conf {
     struct span bare_key; /* of `KEY =`, whose { may follow on the next line */
 };
 
-__attribute__((format(printf, 2, 3))) static void conf_print(struct conf *conf, const char *format,
-                                                             ...)
+[[gnu::format(printf, 2, 3)]] static void conf_print(struct conf *conf, const char *format, ...)
 {
     va_list arguments;
 

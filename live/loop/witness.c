@@ -14,7 +14,7 @@
 #define ASK_READ_BYTES  4096u
 
 /* The simulator has gone: end the process. */
-static _Noreturn void witness_gone(void)
+[[noreturn]] static void witness_gone(void)
 {
     _exit(0);
 }

@@ -6,7 +6,6 @@
 #ifndef LIVE_OS_LOG_QUEUE_H
 #define LIVE_OS_LOG_QUEUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/uio.h>
 

@@ -8,7 +8,6 @@
 #ifndef LIVE_OS_RELAY_H
 #define LIVE_OS_RELAY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

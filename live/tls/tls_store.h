@@ -11,7 +11,6 @@
 #include "live/tls.h"
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 
 #define STORE_KEYS_MAX 32u
 

@@ -13,7 +13,6 @@
 #include "base/span.h"
 #include "base/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct properties {

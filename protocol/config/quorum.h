@@ -18,7 +18,6 @@
 #include "base/span.h"
 #include "base/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define MEMBERS_MAX          64u       /* servers of one membership: one bit each */

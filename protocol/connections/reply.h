@@ -14,7 +14,6 @@
 #include "tree/tree.h"
 #include "tree/watch.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The cost of work, in units of terrarium.stepWork. A unit takes about a quarter of a microsecond

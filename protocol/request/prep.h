@@ -31,8 +31,6 @@
 #include "tree/quota.h"
 #include "tree/tree.h"
 
-#include <stdbool.h>
-
 struct prep;
 
 struct prep_options {

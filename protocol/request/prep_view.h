@@ -14,8 +14,6 @@
 #include "base/ring.h"
 #include "tree/tree.h"
 
-#include <stdbool.h>
-
 /* The state of one path. */
 struct prep_state {
     bool exists;

@@ -11,7 +11,6 @@
 #include "base/span.h"
 #include "protocol/wire/wire_jute.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum request_kind {

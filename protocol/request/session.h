@@ -33,7 +33,6 @@
 #include "base/sorted.h"
 #include "tree/code.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The owner of a session is the server to which its client is connected: not known yet, this one,

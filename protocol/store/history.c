@@ -113,7 +113,7 @@ static struct history_block *history_make_block(struct history *history, size_t 
 /* Memory for a txn of `len` bytes; NULL if there is none. */
 static struct history_txn *history_allocate(struct history *history, size_t len)
 {
-    const size_t align = _Alignof(struct history_txn);
+    const size_t align = alignof(struct history_txn);
     size_t size = (sizeof(struct history_txn) + len + align - 1) / align * align;
     bool alone = len >= SPLICE_LEAST_BYTES;
     struct history_block *block = alone ? NULL : history->filling;

@@ -26,7 +26,6 @@
 #include "base/span.h"
 #include "base/step.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct txn;

@@ -2,7 +2,7 @@
 
 #include "base/ensure.h"
 
-_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "wire_get_* and wire_set_* swap bytes");
+static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "wire_get_* and wire_set_* swap bytes");
 
 #define NULL_LENGTH 0xffffffffu
 

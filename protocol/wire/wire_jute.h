@@ -19,7 +19,6 @@
 #include "base/err.h"
 #include "base/span.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -15,7 +15,6 @@
 #include "protocol/wire/wire_jute.h"
 #include "protocol/wire/wire_quorum.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Which epochs have move markers in the log (protocol/connections/README.md): every leader that has

@@ -8,7 +8,6 @@
 
 #include "base/ring.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct zab_backlog {

@@ -13,7 +13,7 @@
 
 #include <stdint.h>
 
-#define BROWSER_EXPORT(name) __attribute__((export_name(#name)))
+#define BROWSER_EXPORT(name) [[clang::export_name(#name)]]
 
 struct browser_answer {
     uint32_t len;

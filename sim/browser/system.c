@@ -1,7 +1,6 @@
 #include "sim/browser/system.h"
 #include "base/minmax.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <wasi/api.h>
 
@@ -79,7 +78,7 @@ __wasi_errno_t __wasi_fd_renumber(__wasi_fd_t fd, __wasi_fd_t to)
     return __WASI_ERRNO_BADF;
 }
 
-_Noreturn void __wasi_proc_exit(__wasi_exitcode_t code)
+[[noreturn]] void __wasi_proc_exit(__wasi_exitcode_t code)
 {
     (void)code;
     __builtin_trap();

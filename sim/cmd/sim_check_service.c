@@ -21,7 +21,7 @@
 #define JUDGE_BYTES_MAX (UINT64_C(4) << 30)
 #define OVERLAPS_ENOUGH 5u
 
-_Static_assert(HISTORY_BUDGET_DEFAULT == 20000000, "the help of --steps names the default");
+static_assert(HISTORY_BUDGET_DEFAULT == 20000000, "the help of --steps names the default");
 
 /* ---- services ---- */
 

@@ -7,7 +7,7 @@
  * number of conditions in its upper half, and the next entry of the bucket (plus 1) in its lower
  * half. Keys are compared in full, so a hash collision cannot change a verdict. */
 
-_Static_assert(sizeof(struct memo_need) == sizeof(uint64_t), "a condition fills one word");
+static_assert(sizeof(struct memo_need) == sizeof(uint64_t), "a condition fills one word");
 
 static uint32_t *memo_bucket(const struct memo *memo, const uint64_t *key)
 {

@@ -8,7 +8,7 @@
 #define HISTORY_BLOCK_BYTES_MAX (SIZE_MAX / 4)
 
 struct history_block {
-    _Alignas(16) struct history_block *next;
+    alignas(16) struct history_block *next;
     size_t size;
 };
 

@@ -2,8 +2,6 @@
 #ifndef SIM_INSPECT_CHECKER_H
 #define SIM_INSPECT_CHECKER_H
 
-#include <stdbool.h>
-
 #define CHECKER_COMMAND_BYTES 1000u
 
 /* Make it the checker of all runs. `command` is lent. Prints an error on failure. */

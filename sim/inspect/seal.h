@@ -3,8 +3,6 @@
 #ifndef SIM_INSPECT_SEAL_H
 #define SIM_INSPECT_SEAL_H
 
-#include <stdbool.h>
-
 enum seal_state {
     SEAL_ABSENT,
     SEAL_BROKEN,

@@ -2,7 +2,6 @@
 #ifndef SIM_LOAD_FILE_HASH_H
 #define SIM_LOAD_FILE_HASH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* False unless it is a regular file. */

@@ -2,7 +2,6 @@
 #ifndef SIM_LOAD_FOLDERS_H
 #define SIM_LOAD_FOLDERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FOLDERS_SUFFIX ".scn"

@@ -169,9 +169,9 @@ static bool make_usable(const char *origin, const struct guest **guest)
     return *guest != NULL || refuse(origin, "out of memory");
 }
 
-_Static_assert(offsetof(struct guest_byzantine, knows_twins) + sizeof(void *) >
-                   sizeof(struct guest_byzantine),
-               "compiled guests do not report the size of this struct; extend struct guest");
+static_assert(offsetof(struct guest_byzantine, knows_twins) + sizeof(void *) >
+                  sizeof(struct guest_byzantine),
+              "compiled guests do not report the size of this struct; extend struct guest");
 
 /* Older code may have a shorter struct guest; the missing fields are zeroed. */
 static const struct guest *copy_of(const struct guest *guest, size_t size)

@@ -94,7 +94,7 @@ const struct cli_shared cli_scenario_options = {
     .zookeeper_only = GUEST,
 };
 
-_Static_assert(CLI_TESTED_BYTES >= CLI_PROGRAM_OPTIONS_BYTES + 8000, "with --guest and --check");
+static_assert(CLI_TESTED_BYTES >= CLI_PROGRAM_OPTIONS_BYTES + 8000, "with --guest and --check");
 
 static struct cli_tested tested;
 static bool tested_is_known;

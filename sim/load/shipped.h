@@ -7,7 +7,6 @@
 #define SIM_LOAD_SHIPPED_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct shipped {

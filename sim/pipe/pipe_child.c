@@ -81,7 +81,7 @@ const char *pipe_exec_remedy(const char *program, int error)
 }
 
 /* Runs in the child. If the program cannot be started, it writes the reason to `failure`. */
-static _Noreturn void exec_child(const char *command, int in, int out, int errors, int failure)
+[[noreturn]] static void exec_child(const char *command, int in, int out, int errors, int failure)
 {
     char **words = calloc(strlen(command) + 1, sizeof(*words));
     char *buffer = malloc(strlen(command) + 2);

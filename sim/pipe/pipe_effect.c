@@ -8,10 +8,10 @@ static const struct pipe_member fields[FIELDS] = {
     FIELD_MAP(X)
 #undef X
 };
-_Static_assert(FIELDS <= PIPE_MEMBERS_MAX, "an object has room for every field");
+static_assert(FIELDS <= PIPE_MEMBERS_MAX, "an object has room for every field");
 #define HAS(name) (1u << FIELD_##name)
 
-_Noreturn void pipe_refuse(const struct pipe_step *step)
+[[noreturn]] void pipe_refuse(const struct pipe_step *step)
 {
     sim_misuse(step->run->sim, step->process, MISUSE_PIPE, span_make(step->why.at, step->why.len));
     ensure_failed(MISUSE_PIPE, pipe_only.guest.name, 0); /* leaves the step */

@@ -305,7 +305,7 @@ struct pipe_step {
     struct text why;
 };
 /* End the step and the world: the program has broken the pipe protocol, as step->why explains. */
-_Noreturn void pipe_refuse(const struct pipe_step *step);
+[[noreturn]] void pipe_refuse(const struct pipe_step *step);
 void pipe_take_response(struct pipe_step *step, const struct pipe_value *whole, struct fx *fx);
 
 #endif

@@ -46,7 +46,7 @@ static void show(struct span bytes)
 }
 
 /* Other pipes of the simulator must close when their real users end. */
-static _Noreturn void run_relay(int in)
+[[noreturn]] static void run_relay(int in)
 {
     uint8_t buffer[READ_BYTES];
     size_t len = 0;

@@ -277,7 +277,7 @@ static enum pipe_outcome ask(const struct self *self, const struct input *in,
 
 /* The program has died or hangs. That is a finding even in a step of a Byzantine node, since the
  * run cannot continue. */
-static _Noreturn void fail_silent(const struct pipe_step *step)
+[[noreturn]] static void fail_silent(const struct pipe_step *step)
 {
     const struct guest_set *faulty = &step->run->liars;
 

@@ -4,7 +4,6 @@
 #ifndef SIM_REPORT_JUNIT_H
 #define SIM_REPORT_JUNIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -4,7 +4,6 @@
 
 #include "sim/scenario/feature_list.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RUN_STORY_LINES       8u

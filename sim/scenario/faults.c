@@ -679,7 +679,7 @@ const struct scn_verb scn_verbs[] = {
      .help = "end the run here"},
 };
 const uint32_t scn_verb_count = ARRAY_COUNT(scn_verbs);
-_Static_assert(ARRAY_COUNT(scn_verbs) == SCN_END + 1, "each fault has a row");
+static_assert(ARRAY_COUNT(scn_verbs) == SCN_END + 1, "each fault has a row");
 
 const struct scn_verb *scn_verb_find(struct span name)
 {

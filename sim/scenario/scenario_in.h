@@ -44,7 +44,7 @@ bool scn_take_word(struct scn_parse *parse, const char *word);
 bool scn_take_sign(struct scn_parse *parse, const char *sign);
 /* The line must end here. */
 bool scn_line_end(struct scn_parse *parse);
-_Static_assert(SCN_NONE == NEAREST_NONE, "the result of nearest_index is compared with SCN_NONE");
+static_assert(SCN_NONE == NEAREST_NONE, "the result of nearest_index is compared with SCN_NONE");
 
 /* ---- names: scenario_words.c ---- */
 uint32_t scn_name_find(const struct scenario *scenario, struct span text);

@@ -5,8 +5,6 @@
 #ifndef SIM_SEARCH_CRASHES_H
 #define SIM_SEARCH_CRASHES_H
 
-#include <stdbool.h>
-
 /* Install the signal handlers, except where a sanitizer or a runtime has its own. A forked process
  * must call it again, since it does not inherit the timer. */
 void crashes_catch(void);

@@ -70,7 +70,7 @@ static void *slot_of(const struct pool *pool, uint64_t task)
 
 /* ---- in a worker ---- */
 
-static _Noreturn void worker_loop(const struct pool *pool, uint32_t job, int wake)
+[[noreturn]] static void worker_loop(const struct pool *pool, uint32_t job, int wake)
 {
     const struct workers_plan *plan = pool->plan;
     const struct itimerval limit = {.it_value.tv_sec = plan->cpu_s};

@@ -7,7 +7,6 @@
 #ifndef SIM_SEARCH_WORKERS_H
 #define SIM_SEARCH_WORKERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -194,7 +194,7 @@ struct bump_saved {
 struct bump_image {
     struct bump bump;
     size_t len;
-    _Alignas(16) uint8_t bytes[]; /* of each chunk, newest first */
+    alignas(16) uint8_t bytes[]; /* of each chunk, newest first */
 };
 
 /* Includes the chunk's header, and is rounded up. */

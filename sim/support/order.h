@@ -8,7 +8,6 @@
 
 #include "base/mem.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct order_item {

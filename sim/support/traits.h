@@ -3,8 +3,6 @@
 #ifndef SIM_SUPPORT_TRAITS_H
 #define SIM_SUPPORT_TRAITS_H
 
-#include <stdbool.h>
-
 struct programs;
 
 struct traits {

@@ -43,7 +43,7 @@ static const uint64_t arena_bases[2] = {0x510000000000u, 0x530000010000u};
 
 /* The header in front of the region of a process. */
 struct arena_room {
-    _Alignas(16) void *(*get)(struct mem *mem, size_t size);
+    alignas(16) void *(*get)(struct mem *mem, size_t size);
     arena_exhausted *exhausted;
     void *context;
     uint64_t limit_bytes;
@@ -51,7 +51,7 @@ struct arena_room {
     uint64_t swapped[ARENA_SWAP_WORDS]; /* by size: the next block is the one that was skipped */
     uint64_t unused[2];
 };
-_Static_assert(sizeof(struct arena_room) % 16 == 0, "the region behind it is aligned");
+static_assert(sizeof(struct arena_room) % 16 == 0, "the region behind it is aligned");
 
 struct arena {
     uint8_t *base;

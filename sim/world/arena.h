@@ -11,8 +11,6 @@
 
 #include "base/mem.h"
 
-#include <stdbool.h>
-
 struct arena;
 
 /* Called when a process exceeds its memory limit; need not return. */

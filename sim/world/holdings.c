@@ -53,10 +53,10 @@ static void search_reach(struct search *search, uintptr_t address)
 }
 
 /* It also reads the poisoned bytes between the requested size and that of the class. */
-__attribute__((no_sanitize_address)) static void search_scan(struct search *search,
-                                                             struct mem_block block, size_t stride)
+[[gnu::no_sanitize_address]] static void search_scan(struct search *search, struct mem_block block,
+                                                     size_t stride)
 {
-    struct __attribute__((packed, may_alias)) word {
+    struct [[gnu::packed, gnu::may_alias]] word {
         uintptr_t value;
     };
     const struct mem_block *last = &search->blocks[search->count - 1];

@@ -4,7 +4,6 @@
 
 #include "base/mem.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct dl_phdr_info;

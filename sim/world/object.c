@@ -7,10 +7,9 @@
 #include <string.h>
 
 /* The library's own variables, where it is linked into the program (cmake/archive.cmake). */
-extern uint8_t own_start[] __asm__("__start_terrasim_data")
-    __attribute__((weak, visibility("hidden")));
-extern uint8_t own_end[] __asm__("__stop_terrasim_data")
-    __attribute__((weak, visibility("hidden")));
+[[gnu::weak,
+  gnu::visibility("hidden")]] extern uint8_t own_start[] __asm__("__start_terrasim_data");
+[[gnu::weak, gnu::visibility("hidden")]] extern uint8_t own_end[] __asm__("__stop_terrasim_data");
 
 struct part {
     uint8_t *at;

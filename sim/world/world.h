@@ -545,15 +545,15 @@ struct sim {
 
 /* ---- world.c ---- */
 /* Memory of the world; never NULL: running out of it ends the world with a finding. */
-void *sim_get(struct sim *sim, size_t size) __attribute__((returns_nonnull));
-void *sim_get_zero(struct sim *sim, size_t size) __attribute__((returns_nonnull));
+[[gnu::returns_nonnull]] void *sim_get(struct sim *sim, size_t size);
+[[gnu::returns_nonnull]] void *sim_get_zero(struct sim *sim, size_t size);
 void sim_put(struct sim *sim, void *at, size_t size);
 /* The world's own memory is used up: ends sim_run with a finding. */
-_Noreturn void sim_full(struct sim *sim);
+[[noreturn]] void sim_full(struct sim *sim);
 /* The process exceeds a limit of sim_own_memory_limit, so end the world without a verdict. */
 void sim_outgrow(struct sim *sim, const struct sim_process *p);
 /* A new zeroed item of a ring in the world's memory; never NULL. */
-void *sim_ring_push(struct sim *sim, struct ring *ring) __attribute__((returns_nonnull));
+[[gnu::returns_nonnull]] void *sim_ring_push(struct sim *sim, struct ring *ring);
 /* A finding of kind `assertion` against a process; the world stops. */
 void sim_fault(struct sim *sim, uint32_t process, const char *check, struct span why);
 /* Let assertions that fail inside a process jump to sim->landing. */

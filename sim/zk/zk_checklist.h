@@ -150,7 +150,7 @@ enum zk_check {
     ZK_CHECKS
 };
 
-_Static_assert(ZK_CHECKS <= 64, "a set of checks has 64 bits");
+static_assert(ZK_CHECKS <= 64, "a set of checks has 64 bits");
 #define ZK_CHECK_BIT(name) (UINT64_C(1) << ZK_CHECK_##name)
 
 /* X(NAME, name): sim/zk/checks/zk_name.c defines zk_name_family. The families see an event in this
@@ -211,6 +211,6 @@ enum zk_family_id {
 #undef X
     ZK_FAMILIES
 };
-_Static_assert(ZK_FAMILIES <= 64, "a set of families has 64 bits");
+static_assert(ZK_FAMILIES <= 64, "a set of families has 64 bits");
 
 #endif

@@ -2,7 +2,6 @@
 #include "base/rand.h"
 
 #include <check.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define KEYS 4000u

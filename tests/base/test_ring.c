@@ -3,7 +3,6 @@
 
 #include <check.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <string.h>
 
 struct item {

@@ -6,8 +6,6 @@
 #ifndef TESTS_BREAKS_H
 #define TESTS_BREAKS_H
 
-#include <stdbool.h>
-
 enum {
     BREAKS_MAX = 1 << 18,
     BREAKS_NONE = BREAKS_MAX

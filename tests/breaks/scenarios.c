@@ -25,7 +25,7 @@ static void run(unsigned test)
 }
 
 /* glibc hands the arguments to constructors, too. */
-__attribute__((constructor)) static void begin(int argc, char **argv)
+[[gnu::constructor]] static void begin(int argc, char **argv)
 {
     files = argv + 1;
     serve(&(struct serve){.count = (unsigned)argc - 1, .print = print, .run = run});

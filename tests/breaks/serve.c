@@ -45,7 +45,7 @@ static void limit(uint64_t cpu_us)
     setitimer(ITIMER_PROF, &timer, NULL);
 }
 
-static _Noreturn void child(const struct serve *tests, const struct asked *asked, unsigned count)
+[[noreturn]] static void child(const struct serve *tests, const struct asked *asked, unsigned count)
 {
     const struct rlimit none = {0, 0};
     int nowhere = open("/dev/null", O_RDWR);

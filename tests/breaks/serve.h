@@ -11,8 +11,6 @@
 #ifndef TESTS_BREAKS_SERVE_H
 #define TESTS_BREAKS_SERVE_H
 
-#include <stdbool.h>
-
 enum {
     SERVE_FAILED = 1
 }; /* exit status of a test that failed; 0: it passed; others count as crashes */

@@ -37,7 +37,7 @@ enum workers_end __wrap_workers_run(const struct workers_plan *plan, const char 
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl*,readability-identifier-naming) */
 
 /* In a search, only the workers have the break, so it cannot affect the report. */
-__attribute__((constructor)) static void begin(void)
+[[gnu::constructor]] static void begin(void)
 {
     const char *number = getenv("BREAKS_ON");
 

@@ -10,7 +10,7 @@
 #define ROUND_US 1000u
 
 /* The memory of one battle; freed by the next one. */
-static _Alignas(16) uint8_t arena[4u << 20];
+alignas(16) static uint8_t arena[4u << 20];
 
 #define LETTERS_MAX  4096u
 #define LETTER_BYTES 40u

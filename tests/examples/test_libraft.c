@@ -327,7 +327,7 @@ END_TEST
 
 /* ---- steps ---- */
 
-static _Alignas(16) uint8_t memory[4u << 20];
+alignas(16) static uint8_t memory[4u << 20];
 
 START_TEST(test_a_fresh_server_writes_its_term_last)
 {

@@ -5,7 +5,7 @@
 
 #include <check.h>
 
-static _Alignas(16) uint8_t memory[8u << 20];
+alignas(16) static uint8_t memory[8u << 20];
 
 struct node {
     const struct process_ops *ops;

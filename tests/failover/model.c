@@ -16,9 +16,9 @@
 struct world world;
 bool model_prints;
 
-static _Alignas(ALIGNMENT) uint8_t arena[ARENA_BYTES];
+alignas(ALIGNMENT) static uint8_t arena[ARENA_BYTES];
 static struct {
-    _Alignas(ALIGNMENT) uint8_t bytes[REGION_BYTES];
+    alignas(ALIGNMENT) uint8_t bytes[REGION_BYTES];
     struct mem_region *region;
     void *server;
     uint64_t version; /* of the host whose memory this is at present */

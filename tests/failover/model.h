@@ -135,7 +135,7 @@ void model_settle(void);
 /* End a server, and start it again at `start_us`. A power loss also takes its unsynced data, and
  * the messages that are still on their way from it. */
 void model_crash(uint32_t host, bool power, uint64_t start_us);
-void model_print(uint32_t host, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] void model_print(uint32_t host, const char *format, ...);
 
 /* ---- model_net.c ---- */
 void net_on_effect(uint32_t host, const struct effect *effect);

@@ -55,6 +55,6 @@ uint64_t summary_of_world(void);
 
 /* ---- search.c ---- */
 /* Print the run that has led here, and exit. */
-_Noreturn void search_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]] [[noreturn]] void search_fail(const char *format, ...);
 
 #endif

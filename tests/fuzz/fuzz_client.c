@@ -11,7 +11,7 @@
 #define STEPS_MAX    400u
 #define ANSWERED     UINT8_MAX
 
-static _Alignas(16) uint8_t room[REGION_BYTES];
+alignas(16) static uint8_t room[REGION_BYTES];
 
 struct bench {
     void *client;

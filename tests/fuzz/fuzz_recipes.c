@@ -17,7 +17,7 @@
 #define PENDING_MAX  4096u
 #define NAMES        8u
 
-static _Alignas(16) uint8_t room[REGION_BYTES];
+alignas(16) static uint8_t room[REGION_BYTES];
 
 /* Requests that the server has not answered yet. */
 struct pending {

@@ -3,7 +3,6 @@
 #include "base/mem.h"
 #include "tests/fuzz/fuzz.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define BLOCKS 64u
@@ -15,7 +14,7 @@ struct block {
     uint8_t value;
 };
 
-static _Alignas(64) uint8_t base[REGION];
+alignas(64) static uint8_t base[REGION];
 static uint8_t image[REGION];
 
 static void check(const struct block *block)

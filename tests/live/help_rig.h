@@ -3,7 +3,6 @@
 #ifndef LIVE_HELP_RIG_H
 #define LIVE_HELP_RIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -26,7 +26,7 @@ void bench_setup(void)
 
 void bench_use_region(void)
 {
-    static _Alignas(16) uint8_t buffer[REGION_BYTES];
+    alignas(16) static uint8_t buffer[REGION_BYTES];
 
     bench_mem = mem_region_mem(mem_region_init(buffer, sizeof buffer, 0xa5));
 }

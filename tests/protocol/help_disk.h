@@ -10,8 +10,6 @@
 
 #include "base/step.h"
 
-#include <stdbool.h>
-
 #define DISK_FILES_MAX 128
 #define DISK_OPEN_MAX  256
 #define DISK_NAME_MAX  64

@@ -8,8 +8,6 @@
 #include "base/mem.h"
 #include "protocol/help_rows.h"
 
-#include <stdbool.h>
-
 #define TABLE_CONNS 64u
 #define OPS_MAX     128u
 #define CODES_MAX   128u

@@ -10,8 +10,6 @@
 #include "cli/bench/load/bench_histogram.h"
 #include "cli/bench/load/bench_servers.h"
 
-#include <stdbool.h>
-
 #define BENCH_THREADS_MAX 64u
 #define BENCH_WHY_BYTES   1400u
 

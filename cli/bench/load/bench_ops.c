@@ -26,7 +26,7 @@ static bool has_kind(const struct session *session, enum bench_kind kind)
     return load_of(session)->plan->weights[kind] > 0;
 }
 
-__attribute__((format(printf, 3, 4))) static struct span
+[[gnu::format(printf, 3, 4)]] static struct span
 path_in_run(const struct session *session, char buffer[PATH_ROOM], const char *format, ...)
 {
     size_t len = strlen(load_of(session)->run);

@@ -36,8 +36,8 @@ struct command_room {
     struct command_room *before; /* for leak checkers */
 };
 
-__attribute__((format(printf, 2, 3))) static bool refuse(const struct command_room *buffer,
-                                                         const char *format, ...)
+[[gnu::format(printf, 2, 3)]] static bool refuse(const struct command_room *buffer,
+                                                 const char *format, ...)
 {
     char why[2 * PATH_MAX];
     va_list values;

@@ -35,8 +35,8 @@ struct listing {
     uint32_t count;
 };
 
-__attribute__((format(printf, 3, 4))) static bool refuse(const struct listing *listing,
-                                                         const char *path, const char *format, ...)
+[[gnu::format(printf, 3, 4)]] static bool refuse(const struct listing *listing, const char *path,
+                                                 const char *format, ...)
 {
     char buffer[2 * PATH_MAX];
     struct text why;

@@ -66,8 +66,9 @@ static bool child_take_files(const char *directory, int steps, int asks)
     return close_range(CHILD_FILES, ~0u, 0) == 0;
 }
 
-static _Noreturn void child_run(const struct machine *machine, const char *directory,
-                                const struct process_ops *ops, struct span config, const int *ends)
+[[noreturn]] static void child_run(const struct machine *machine, const char *directory,
+                                   const struct process_ops *ops, struct span config,
+                                   const int *ends)
 {
     char path[REALNET_PATH_MAX];
     char witness[16];

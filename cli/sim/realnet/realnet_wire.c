@@ -170,7 +170,7 @@ static uint64_t wire_deliver(struct carrier *carrier)
     return next == NULL ? UINT64_MAX : next->due;
 }
 
-static _Noreturn void wire_carry(struct carrier *carrier)
+[[noreturn]] static void wire_carry(struct carrier *carrier)
 {
     struct pollfd ready[REALNET_MACHINES_MAX];
     uint8_t buffer[PACKET_MAX];
@@ -201,7 +201,7 @@ static _Noreturn void wire_carry(struct carrier *carrier)
 }
 
 /* A constant seed is enough for losses: which packets they hit varies in any case. */
-static _Noreturn void wire_child(const struct wire *wire, const struct machine *machines)
+[[noreturn]] static void wire_child(const struct wire *wire, const struct machine *machines)
 {
     struct carrier carrier = {.wire = wire, .machines = machines};
 

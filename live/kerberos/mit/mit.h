@@ -78,7 +78,7 @@
     X(profile_release_string)
 
 struct mit_library {
-#define X(name) __typeof__(name) *(name);
+#define X(name) typeof(name) *(name);
     MIT_SYMBOL_MAP(X)
 #undef X
 };

@@ -7,8 +7,8 @@ typedef struct {
     unsigned long room[8]; /* the first word identifies the setjmp call */
 } jmp_buf[1];
 
-int setjmp(jmp_buf landing) __attribute__((returns_twice));
-_Noreturn void longjmp(jmp_buf landing, int value);
+[[gnu::returns_twice]] int setjmp(jmp_buf landing);
+[[noreturn]] void longjmp(jmp_buf landing, int value);
 #define _setjmp setjmp
 
 #endif

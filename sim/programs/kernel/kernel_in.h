@@ -314,10 +314,10 @@ struct kernel {
 /* For the callbacks of a program that kernel_make has returned. */
 struct kernel *kernel_of(struct sim_program *program);
 /* Zeroed memory of the incarnation. */
-void *kernel_get(struct kernel *kernel, size_t size) __attribute__((returns_nonnull));
+[[gnu::returns_nonnull]] void *kernel_get(struct kernel *kernel, size_t size);
 void kernel_put(struct kernel *kernel, void *at, size_t size);
 /* The scratch buffer, with room for `len` bytes. */
-uint8_t *kernel_scratch(struct kernel *kernel, size_t len) __attribute__((returns_nonnull));
+[[gnu::returns_nonnull]] uint8_t *kernel_scratch(struct kernel *kernel, size_t len);
 /* End the world without a verdict. `why` follows the name of the process. Returns CALL_GONE. */
 int64_t kernel_fail(struct kernel *kernel, const char *why);
 /* The same for a limit of the model, or for something that would bypass the simulated disk, clock

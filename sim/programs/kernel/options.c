@@ -102,7 +102,7 @@ static const struct option harmless[] = {
 };
 #undef FLAG
 #undef NUMBER
-_Static_assert(ARRAY_COUNT(harmless) <= SOCKET_HARMLESS_MAX, "raise SOCKET_HARMLESS_MAX");
+static_assert(ARRAY_COUNT(harmless) <= SOCKET_HARMLESS_MAX, "raise SOCKET_HARMLESS_MAX");
 
 /* Names for the report. Other unsupported options appear there with their numbers. */
 #define X(level, name) {level, name, #name}

@@ -21,7 +21,7 @@
 
 #define ROOT_DEVICE (PRIVATE_DEVICE + DIR_CONF + 2)
 
-_Static_assert(HOST_MOUNTS_MAX <= TRACER_MOUNTS_MAX, "the tracer must take all mounts");
+static_assert(HOST_MOUNTS_MAX <= TRACER_MOUNTS_MAX, "the tracer must take all mounts");
 
 struct root {
     struct tracer_root launch;

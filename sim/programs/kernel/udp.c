@@ -17,7 +17,7 @@ struct udp_header {
     struct in_addr from, to;
     in_port_t from_port, to_port;
 };
-_Static_assert(sizeof(struct udp_header) == SIM_UDP_HEADER_BYTES, "traces skip the header");
+static_assert(sizeof(struct udp_header) == SIM_UDP_HEADER_BYTES, "traces skip the header");
 
 /* A connected socket comes first, and then one that is bound to the address itself. */
 static struct object *udp_find(const struct kernel *kernel, const struct udp_header *header)

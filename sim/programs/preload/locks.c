@@ -37,7 +37,7 @@ static void count(void)
  * before glibc 2.34, as long as the program has no threads. */
 #define NEXT(name, lock)                          \
     __extension__({                               \
-        static __typeof__(name) *next;            \
+        static typeof(name) *next;                \
                                                   \
         if (next == NULL) {                       \
             *(void **)&next = lookup_next(#name); \

@@ -4,7 +4,6 @@
 #include "sim/programs/preload/lookup.h"
 
 #include <link.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct search {

@@ -3,6 +3,6 @@
 #define SIM_PROGRAMS_PRELOAD_LOOKUP_H
 
 /* The first definition in a library that was loaded after this one; NULL if there is none. */
-__attribute__((visibility("hidden"))) void *lookup_next(const char *name);
+[[gnu::visibility("hidden")]] void *lookup_next(const char *name);
 
 #endif

@@ -5,7 +5,6 @@
  * nor the environment nor errno, because the program owns those. */
 #include "sim/programs/tracer/shared.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/auxv.h>
 #include <sys/syscall.h>
@@ -78,7 +77,7 @@ static bool is_last_block(uint64_t site)
 }
 
 /* The caller's registers are saved on the stack, where the model compares them (blocks.c). */
-__attribute__((noinline)) static void yield_with_state(void)
+[[gnu::noinline]] static void yield_with_state(void)
 {
     uintptr_t stack;
 
@@ -95,7 +94,7 @@ void __sanitizer_cov_trace_pc(void)
     }
 }
 
-void __sanitizer_cov_trace_pc_guard(void) __attribute__((alias("__sanitizer_cov_trace_pc")));
+[[gnu::alias("__sanitizer_cov_trace_pc")]] void __sanitizer_cov_trace_pc_guard(void);
 
 /* The SDKs' header for instrumentation forwards its calls here, so only the guard differs. */
 void __sanitizer_cov_trace_pc_guard_internal(const uint32_t *guard)

@@ -110,7 +110,7 @@ int tracee_borrow(const struct tracee *tracee, int descriptor)
 
 bool tracee_offer(const struct tracee *tracee, int socket, const int *descriptors, size_t count)
 {
-    _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(TRACEE_OFFER_MAX * sizeof(int))] = {0};
+    alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(TRACEE_OFFER_MAX * sizeof(int))] = {0};
     const struct cmsghdr header = {CMSG_LEN(count * sizeof(int)), SOL_SOCKET, SCM_RIGHTS};
     const struct msghdr message = {.msg_control = control, .msg_controllen = header.cmsg_len};
     const int copy = tracee_borrow(tracee, socket);

@@ -24,7 +24,7 @@
 #define OPEN_FILES 4096u
 #define CHANNEL    3 /* the descriptor on which the new processes talk to the simulator */
 
-static _Noreturn void give_up(const char *what)
+[[noreturn]] static void give_up(const char *what)
 {
     char buffer[TRACER_WHY_MAX];
     struct text text;
@@ -125,8 +125,8 @@ static const char *find_command(const struct tracer_launch *launch, const char *
     return NULL;
 }
 
-static _Noreturn void run_command(const struct tracer_launch *launch,
-                                  const struct tracer_command *command)
+[[noreturn]] static void run_command(const struct tracer_launch *launch,
+                                     const struct tracer_command *command)
 {
     const char *folder = launch->root != NULL ? launch->root->directory : command->folder;
     char buffer[PATH_MAX];
@@ -192,7 +192,7 @@ static bool take_request(const struct tracer_launch *launch)
 }
 
 /* Linux counts the CPU time of a child only if its parent waits for it. */
-static _Noreturn void serve(const struct tracer_launch *launch)
+[[noreturn]] static void serve(const struct tracer_launch *launch)
 {
     struct pollfd files[] = {{.events = POLLIN}, {.fd = CHANNEL, .events = POLLIN}};
     struct signalfd_siginfo info;
@@ -214,8 +214,8 @@ static _Noreturn void serve(const struct tracer_launch *launch)
     _exit(0);
 }
 
-_Noreturn void init_run(const struct tracer_launch *launch, const struct mounts_plan *plan,
-                        struct init_identity identity, int channel)
+[[noreturn]] void init_run(const struct tracer_launch *launch, const struct mounts_plan *plan,
+                           struct init_identity identity, int channel)
 {
     const int error = launch->root == NULL || root_join_store(launch->root) ? 0 : errno;
     const char *failed;

@@ -31,7 +31,7 @@
 
 /* ---- the store ---- */
 
-static _Noreturn void fill_descriptor(int store)
+[[noreturn]] static void fill_descriptor(int store)
 {
     const int own = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
     const bool good = own >= 0 && mounts_add(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) &&
@@ -309,7 +309,7 @@ bool tracer_is_own_name(const char *name)
 // NOLINTNEXTLINE(misc-no-recursion): TMP_DEPTH_MAX limits it
 static bool clear_folder(int folder, uint32_t depth)
 {
-    _Alignas(struct dirent64) char buffer[1024];
+    alignas(struct dirent64) char buffer[1024];
     const struct dirent64 *entry;
     bool good = folder >= 0 && depth < TMP_DEPTH_MAX;
     ssize_t len = 0;

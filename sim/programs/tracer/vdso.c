@@ -19,7 +19,7 @@
 /* The code is only copied, so its addresses are relative: the clock is 2048 bytes after its start.
  * 0xf3 selects the wall and monotonic clocks, and 0x21 the wall clocks among them.
  * gettimeofday and time call the code of clock_gettime, with a struct timespec on the stack. */
-_Static_assert(TRACER_PAGE - CODE_START == 2048 && SHARED_OFFSET == TRACER_PAGE, "see the code");
+static_assert(TRACER_PAGE - CODE_START == 2048 && SHARED_OFFSET == TRACER_PAGE, "see the code");
 __asm__(".pushsection .rodata\n"
         ".globl vdso_code, vdso_code_end\n"
         ".hidden vdso_code, vdso_code_end\n"

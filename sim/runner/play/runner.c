@@ -41,7 +41,7 @@
 
 static size_t aligned(size_t bytes)
 {
-    return (bytes + _Alignof(max_align_t) - 1) / _Alignof(max_align_t) * _Alignof(max_align_t);
+    return (bytes + alignof(max_align_t) - 1) / alignof(max_align_t) * alignof(max_align_t);
 }
 
 size_t run_bytes(void)

@@ -4,8 +4,6 @@
 #include "base/hash.h"
 #include "base/minmax.h"
 
-#include <stdbool.h>
-
 #define WEIGHT_MAX (64 * (int64_t)ESTIMATE_TWICE)
 #define REVISITS   15u /* earlier worlds that are learned again with each new one */
 

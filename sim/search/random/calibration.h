@@ -3,7 +3,6 @@
 #ifndef SIM_SEARCH_RANDOM_CALIBRATION_H
 #define SIM_SEARCH_RANDOM_CALIBRATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The calibration runs are the worlds of these seeds, so that a user can print and replay them. */

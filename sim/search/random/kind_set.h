@@ -2,11 +2,10 @@
 #ifndef SIM_SEARCH_RANDOM_KIND_SET_H
 #define SIM_SEARCH_RANDOM_KIND_SET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The arenas and the slots of workers align to 8 bytes. */
-__extension__ typedef unsigned __int128 kind_set __attribute__((aligned(8)));
+__extension__ typedef unsigned __int128 kind_set [[gnu::aligned(8)]];
 
 #define KINDS_MAX      128u
 #define KINDS_EVERY    (~(kind_set)0)

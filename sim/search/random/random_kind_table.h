@@ -54,6 +54,6 @@ enum {
 #undef X
     KIND_COUNT
 };
-_Static_assert(KIND_COUNT < KINDS_MAX, "a set has a bit for each kind");
+static_assert(KIND_COUNT < KINDS_MAX, "a set has a bit for each kind");
 
 #endif

@@ -27,7 +27,7 @@ static size_t cut_stream(struct quorum_flow *flow, struct span input, struct sim
     static const uint8_t mark[] = "\0\0\0\x0a" WIRE_SNAP_SIGNATURE;
     const size_t len = sizeof(mark) - 1;
 
-    _Static_assert(MARK_BYTES == 10, "the length in front of the mark");
+    static_assert(MARK_BYTES == 10, "the length in front of the mark");
     for (size_t at = flow->searched; at + len <= input.len; at++) {
         const uint8_t *next = memchr(input.at + at, 'B', input.len - at);
 

@@ -193,7 +193,7 @@ const char *const zk_record_colours[] = {
     "CONNECT CONNECTED",
     "PING PONG HELLO REVALIDATE CONFIRM QUORUMAUTH",
     NULL};
-_Static_assert(ARRAY_COUNT(zk_records) == ZK_RECORDS, "zk_tables.h knows how many");
+static_assert(ARRAY_COUNT(zk_records) == ZK_RECORDS, "zk_tables.h knows how many");
 
 /* ---- trace events ---- */
 
@@ -202,7 +202,7 @@ const struct guest_trace_event zk_trace_events[] = {
     TRACE_MAP(X)
 #undef X
 };
-_Static_assert(ARRAY_COUNT(zk_trace_events) == ZK_TRACE_EVENTS, "zk_tables.h knows how many");
+static_assert(ARRAY_COUNT(zk_trace_events) == ZK_TRACE_EVENTS, "zk_tables.h knows how many");
 
 #define ROLE_LINES                                                                             \
     (1ull << TRACE_LOOKING | 1ull << TRACE_VOTE | 1ull << TRACE_ELECTED | 1ull << TRACE_ROLE | \

@@ -56,7 +56,7 @@ enum {
 #undef X
     KIND_COUNT
 };
-_Static_assert(KIND_COUNT < KINDS_MAX, "a set has a bit for each kind");
+static_assert(KIND_COUNT < KINDS_MAX, "a set has a bit for each kind");
 
 #define KINDS_CRASH (BIT(CRASH) | BIT(SITE) | BIT(EVENT))
 #define KINDS_POWER (BIT(POWER) | BIT(TEAR))

@@ -672,4 +672,4 @@ const struct guest_condition zk_conditions[] = {
     {"replied", zk_replied_params, 2,
      "the response of {SERVER} to its last `admin` command contains {TEXT}", zk_ask_replied},
 };
-_Static_assert(ARRAY_COUNT(zk_conditions) == ZK_CONDITIONS, "zk_tables.h knows how many");
+static_assert(ARRAY_COUNT(zk_conditions) == ZK_CONDITIONS, "zk_tables.h knows how many");

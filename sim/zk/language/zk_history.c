@@ -62,7 +62,7 @@ static const struct guest_param history_params[] = {
                        .flags = GUEST_KEYED,
                        .help = "EPOCH:COUNTER of a transaction that has a wrong digest"},
 };
-_Static_assert(sizeof(history_params) / sizeof(history_params[0]) == HISTORY_PARAMS, "");
+static_assert(sizeof(history_params) / sizeof(history_params[0]) == HISTORY_PARAMS, "");
 
 /* The disk of one server while its files are written. */
 struct past {
@@ -410,4 +410,4 @@ const struct guest_verb zk_setups[] = {
      "an empty tree at {base}][, with a wrong digest at {wrong}]",
      run_history},
 };
-_Static_assert(sizeof(zk_setups) / sizeof(zk_setups[0]) == ZK_SETUPS, "zk_tables.h knows how many");
+static_assert(sizeof(zk_setups) / sizeof(zk_setups[0]) == ZK_SETUPS, "zk_tables.h knows how many");

@@ -173,7 +173,7 @@ const struct guest_role zk_roles[] = {
     {"minority", false, "the voters that are not in the role `quorum`", resolve_minority},
     {"host", true, "the server that the first (or N-th) client is connected to", resolve_host},
 };
-_Static_assert(sizeof(zk_roles) / sizeof(zk_roles[0]) == ZK_ROLES, "zk_tables.h knows how many");
+static_assert(sizeof(zk_roles) / sizeof(zk_roles[0]) == ZK_ROLES, "zk_tables.h knows how many");
 
 /* ---- how many servers can have a role ---- */
 

@@ -373,4 +373,4 @@ const struct guest_verb zk_verbs[] = {
      "{certificate}]",
      zk_run_origin},
 };
-_Static_assert(ARRAY_COUNT(zk_verbs) == ZK_VERBS, "zk_tables.h knows how many");
+static_assert(ARRAY_COUNT(zk_verbs) == ZK_VERBS, "zk_tables.h knows how many");

@@ -69,7 +69,7 @@ struct check_fields {
     uint64_t has; /* bits by enum check_key */
     struct json_value value[KEYS];
 };
-_Static_assert(KEYS <= 64, "has is wide enough");
+static_assert(KEYS <= 64, "has is wide enough");
 
 /* A file while it is read. */
 struct check_read {

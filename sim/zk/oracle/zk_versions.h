@@ -12,7 +12,6 @@
 
 #include "base/mem.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The header of every version. Links are indexes into the array; 0 means none. */

@@ -142,7 +142,7 @@ enum {
     AT_MILESTONES = AT_EVENTS + WATCH_KINDS * EVENT_TYPES,
     AT_END = AT_MILESTONES + ZK_MILESTONES
 };
-_Static_assert(AT_END == ZK_PROBES, "zk_probes.h knows how many");
+static_assert(AT_END == ZK_PROBES, "zk_probes.h knows how many");
 
 /* ---- names ---- */
 

@@ -93,7 +93,7 @@ static const struct guest_param options[] = {
                         .help =
                             "text of a JAAS file, for what users= and quorum-login= cannot say"},
 };
-_Static_assert(ARRAY_COUNT(options) == ZK_OPTIONS, "every option is named");
+static_assert(ARRAY_COUNT(options) == ZK_OPTIONS, "every option is named");
 
 static const struct guest_param client_options[] = {
     [ZK_CLIENT_SERVERS] =
@@ -186,7 +186,7 @@ static const struct guest_param client_options[] = {
                            .help = "name of an unmodified program that runs instead of the "
                                    "built-in client; --program gives its command"},
 };
-_Static_assert(ARRAY_COUNT(client_options) == ZK_CLIENT_OPTIONS, "every option is named");
+static_assert(ARRAY_COUNT(client_options) == ZK_CLIENT_OPTIONS, "every option is named");
 
 /* ---- building ---- */
 
@@ -590,7 +590,7 @@ static const struct guest_state_kind states[] = {
     {"connecting", "#fdc66b"}, {"connected", "#b9cdb9"},  {"expired", "#e0664f"},
     {"closed", "#d9d9d9"},     {"holding", "#2e8b57"},
 };
-_Static_assert(ARRAY_COUNT(states) == ZK_LANES, "every state is named");
+static_assert(ARRAY_COUNT(states) == ZK_LANES, "every state is named");
 
 static const struct guest_check checks[] = {
 #define X(name, text, help) {text, help},
