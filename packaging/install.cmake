@@ -43,7 +43,7 @@ add_custom_target(installed ALL DEPENDS terrarium $<$<TARGET_EXISTS:terrarium_gu
 install(DIRECTORY ${manual}/ DESTINATION share/man/man1 COMPONENT server OPTIONAL FILES_MATCHING PATTERN "*.1.gz")
 
 # The tour is a static site. Building it runs the program, so builds for tests and for other machines leave it out.
-find_program(TERRARIUM_PYTHON python3 HINTS /usr/bin)
+find_program(TERRARIUM_PYTHON python3.15)
 if(NOT TERRARIUM_PYTHON)
   message(STATUS "Skipping the tour: python3 was not found")
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT TERRARIUM_RECORD AND NOT CMAKE_CROSSCOMPILING)

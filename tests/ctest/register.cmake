@@ -1,5 +1,5 @@
 # Defines terrarium_test, with which the other files in this folder register tests.
-set(python /usr/bin/python3) # Debian's, which finds python3-kazoo
+set(python python3) # ./dev puts its environment first on the PATH
 set(runner ${CMAKE_CURRENT_LIST_DIR}/../runner)
 cmake_path(NORMAL_PATH runner)
 

@@ -87,10 +87,8 @@ need_program() {
 
 # need_kazoo: sets `python` to an interpreter that has kazoo.
 need_kazoo() {
-    for python in /usr/bin/python3 python3; do
-        "$python" -c 'import kazoo' 2>/dev/null && return
-    done
-    missing 'the Python module kazoo' python3-kazoo
+    python=python3
+    $python -c 'import kazoo' 2>/dev/null || missing 'the Python module kazoo' python3-kazoo
 }
 
 need_apache() {
