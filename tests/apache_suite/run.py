@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs Apache ZooKeeper's own tests against Terrarium, and compares the outcomes with expected.toml.
 
 usage: run.py PROGRAM DIRECTORY [CLASS[#METHOD]...]

@@ -1,5 +1,5 @@
 """Tests `terrarium cli` and `terrarium word` in scripts: only the value on stdout, hints on stderr, and exit codes.
-usage: /usr/bin/python3 ask.py PROGRAM"""
+usage: python3 ask.py PROGRAM"""
 import os
 import pty
 import re

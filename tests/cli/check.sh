@@ -10,12 +10,12 @@ mkdir "$work/data"
 
 # Three free ports in a row, and one that is in use as long as descriptor 3 is open.
 mkfifo "$work/hold"
-/usr/bin/python3 -c '
+python3 -c '
 import socket, sys
 first = int(sys.argv[2])
 with socket.create_server(("127.0.0.1", first + 3)):
     print(first, first + 3, flush=True)
-    open(sys.argv[1]).read()' "$work/hold" "$(/usr/bin/python3 "$(dirname "$0")/../support/ports.py" --in-a-row 4)" >"$work/ports" &
+    open(sys.argv[1]).read()' "$work/hold" "$(python3 "$(dirname "$0")/../support/ports.py" --in-a-row 4)" >"$work/ports" &
 holder=$!
 exec 3>"$work/hold"
 trap 'exec 3>&-; wait $holder; rm -rf "$work"' EXIT

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/help_sim.sh"
 
 export PYTHONPATH="$source/sdk/python/src"
-set -- fuzz --guest "/usr/bin/python3 -B '$source/tests/cli/three_phases.py'" --profile byzantine --omit twin --seeds 1..1500 --plain
+set -- fuzz --guest "python3 -B '$source/tests/cli/three_phases.py'" --profile byzantine --omit twin --seeds 1..1500 --plain
 expect 0 '1500 worlds, 0 findings' "$@"
 expect 1 ' 5 findings' "$@" --with bug=votes-twice --findings 5 --jobs 1
 exit $failed

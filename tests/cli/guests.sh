@@ -30,7 +30,7 @@ expect 1 'violates' fuzz --guest paxos --profile damage --seeds 1..2000 --findin
 cp "$source"/examples/lease/python/*.py .
 scenario=$source/examples/lease/python/scenarios/first.scn
 changed() { sed "$1" lease.py >changed.py; } # a copy with that change
-with='--guest=/usr/bin/python3 changed.py'
+with='--guest=python3 changed.py'
 changed ''
 expect 0 ' holds ' run "$with" "$scenario"
 expect 0 'same twice' twice "$with" "$scenario"

@@ -1,6 +1,6 @@
 """Compares the program with released.txt, the list of everything that users' programs, scripts and configurations can use.
 
-usage: /usr/bin/python3 released.py BUILD-DIRECTORY [--names | --json | --update]
+usage: python3 released.py BUILD-DIRECTORY [--names | --json | --update]
 
 Each entry must still exist, and each command, option, configuration key, scenario word, metric and installed header must
 have an entry. --names also requires an entry for each name in the installed headers, and needs clang. --json compares only

@@ -66,7 +66,7 @@ COMMANDS = (
     ("run", 0, "run scenarios/guests/pbft_equivocation.scn"),
     ("run", 1, "run restart.scn --programs restart.programs"),
     ("run", 0, "run warns.scn --no-strict"),
-    ("maelstrom", 1, "maelstrom -w lin-kv --node-count 1 --time-limit 2 --rate 50 --bin /usr/bin/python3 stale.py"),
+    ("maelstrom", 1, "maelstrom -w lin-kv --node-count 1 --time-limit 2 --rate 50 --bin python3 stale.py"),
     ("twice", 0, "twice holds.scn"),
     ("shrink", 0, "shrink fails.scn --out small.scn"),
     ("explore", 0, "explore -j1 holds.scn --faults crash --for 1ms --pairs --gap 1ms"),

@@ -258,7 +258,7 @@ expect 0 'log.1: 24 transactions, zxid 0x1 to 0x18, 2510 of 65552 bytes used, .*
 expect 0 '"path":"/uni-é中","data":"AP8=",' log --json "$disk/log.1"
 expect 0 '"transactions":24,.*"end":"complete","problems":0}$' log --json "$disk/log.1"
 # An ACL may contain characters that JSON must escape.
-/usr/bin/python3 - "$disk/log.1" "$work/log.quoted" <<'END'
+python3 - "$disk/log.1" "$work/log.quoted" <<'END'
 import struct, sys, zlib
 data = bytearray(open(sys.argv[1], "rb").read())
 found = data.find(b"anyone")
@@ -274,7 +274,7 @@ expect 0 '"acl":"world:a\\"b\\\\\\u00ffc:cdrwa"' log --json "$work/log.quoted"
 for file in "$work/log.quoted" "$disk/log.1" "$disk/snapshot.18"; do
     command=log
     [ "$file" = "$disk/snapshot.18" ] && command=snapshot
-    "$program" $command --json "$file" | /usr/bin/python3 -c 'import json, sys; [json.loads(line) for line in sys.stdin]' ||
+    "$program" $command --json "$file" | python3 -c 'import json, sys; [json.loads(line) for line in sys.stdin]' ||
         complain "$command --json $file: no JSON"
 done
 expect 0 'acl=world:a"b\\\\\\xffc:cdrwa' log "$work/log.quoted"

@@ -23,7 +23,7 @@ expect() { grep -qE -e "$1" out || complain "no line like: $1"; }
 refuse() { if grep -qE -e "$1" out; then complain "there is a line like: $1"; fi; }
 asked() { "$TERRARIUM" word "$1" "127.0.0.1:$port" >out 2>&1; }
 
-read -r port secure < <(/usr/bin/python3 "$source/tests/support/ports.py" 2 | tr '\n' ' ')
+read -r port secure < <(python3 "$source/tests/support/ports.py" 2 | tr '\n' ' ')
 printf 'dataDir=%s/data\nclientPort=%s\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n' "$work" "$port" >plain.cfg
 cp plain.cfg zoo.cfg
 
@@ -188,7 +188,7 @@ expect '^ZNode Details \(count=15\):$' # Apache counts the root twice
 run 0 zkSnapShotToolkit.sh "$good.snappy"
 expect '^Last zxid: 0x18$'
 run 0 zkSnapShotToolkit.sh -json "$good"
-/usr/bin/python3 -c '
+python3 -c '
 import json
 root = json.load(open("out"))[3]
 names = [node[0]["name"] if isinstance(node, list) else node["name"] for node in root[1:]]

@@ -1,5 +1,5 @@
 """Tests a server's first start: errors come with advice, and supervisors, signals and log files work as usual.
-usage: /usr/bin/python3 start.py PROGRAM SOURCE-DIRECTORY"""
+usage: python3 start.py PROGRAM SOURCE-DIRECTORY"""
 import os
 import re
 import select

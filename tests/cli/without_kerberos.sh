@@ -3,7 +3,7 @@
 set -eu
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-port=$(/usr/bin/python3 "$(dirname "$0")/../support/ports.py")
+port=$(python3 "$(dirname "$0")/../support/ports.py")
 printf 'dataDir=%s/data\nclientPort=%s\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\njava.security.auth.login.config=%s/jaas\n' \
     "$work" "$port" "$work" >"$work/zoo.cfg"
 echo 'Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="k" principal="zookeeper/h@R"; };' >"$work/jaas"

@@ -184,8 +184,8 @@ START_TEST(test_kazoo_stands_in_line_with_us)
     session_ok(terrarium_add(client, "/shared/counter", 2, NULL));
     session_ok(terrarium_enqueue(client, "/shared/queue", "ours", 4));
     rig_hosts(&session_rig, hosts, sizeof hosts);
-    snprintf(command, sizeof command, "/usr/bin/python3 %s/tests/client/kazoo_recipes.py %s 40",
-             SOURCE_DIR, hosts);
+    snprintf(command, sizeof command, "python3 %s/tests/client/kazoo_recipes.py %s 40", SOURCE_DIR,
+             hosts);
     kazoo = popen(command, "r");
     ck_assert_ptr_nonnull(kazoo);
     ck_assert_int_eq(fgetc(kazoo), 'b'); /* "begins" */

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests `terrarium bench` against real servers. usage: bench.py [PROGRAM [against]]
 
 With `against`, it only runs the comparison with Apache, whose release APACHE_JARS can select.

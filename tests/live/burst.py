@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that `sim run --live` survives more requests than a pipe holds, and ends on SIGTERM. usage: burst.py PROGRAM"""
 import os
 import signal

@@ -382,7 +382,7 @@ void rig_hosts(const struct rig *rig, char *out, size_t capacity)
 
 bool rig_has_kazoo(void)
 {
-    if (system("/usr/bin/python3 -c 'import kazoo' 2>/dev/null") == 0) {
+    if (system("python3 -c 'import kazoo' 2>/dev/null") == 0) {
         return true;
     }
     printf("skipped: the tests with kazoo, which is not installed (Debian: python3-kazoo)\n");
@@ -394,7 +394,7 @@ void rig_run_kazoo(const char *arguments)
 {
     char command[1024];
 
-    snprintf(command, sizeof command, "/usr/bin/python3 %s/tests/live/kazoo_smoke.py %s",
-             SOURCE_DIR, arguments);
+    snprintf(command, sizeof command, "python3 %s/tests/live/kazoo_smoke.py %s", SOURCE_DIR,
+             arguments);
     ck_assert_int_eq(system(command), 0);
 }

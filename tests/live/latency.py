@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares the simulated latency of small writes with that of real servers (`--live`). usage: latency.py PROGRAM"""
 import json
 import subprocess

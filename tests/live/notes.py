@@ -1,6 +1,6 @@
 """notes.py - runs the examples of a ZooKeeper beginner's tutorial against Terrarium: the scripts and their output, the
 shell, sequential and ephemeral nodes, one-time watches, and the usual Java programs, compiled against Debian's jars.
-usage: /usr/bin/python3 notes.py [PROGRAM]; exit code 77 without java, javac or the jars of ZooKeeper and Curator."""
+usage: python3 notes.py [PROGRAM]; exit code 77 without java, javac or the jars of ZooKeeper and Curator."""
 import os
 import re
 import subprocess

@@ -1,7 +1,7 @@
 """options_same.py - checks that the shell and the scripts have every command and option that is in Apache's jars.
 
 No list is written down here: the names come from Apache's classes and usage texts. shell_same.py compares what the commands do.
-usage: APACHE_JARS=DIRECTORY /usr/bin/python3 options_same.py [PROGRAM]"""
+usage: APACHE_JARS=DIRECTORY python3 options_same.py [PROGRAM]"""
 import glob
 import os
 import re

@@ -8,7 +8,7 @@ TERRARIUM_RELEASE=$(tests/live/build_release.sh "$1")
 export TERRARIUM_RELEASE
 for kinds in oro ror; do
     echo "$1, $kinds:"
-    /usr/bin/python3 tests/live/history.py "$kinds"
+    python3 tests/live/history.py "$kinds"
 done
-/usr/bin/python3 tests/live/rolling.py
-/usr/bin/python3 tests/live/sasl_quorum.py build/terrarium-server switch-on
+python3 tests/live/rolling.py
+python3 tests/live/sasl_quorum.py build/terrarium-server switch-on

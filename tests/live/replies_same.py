@@ -7,7 +7,7 @@ watches, and a few metrics are compared, too.
 
 Values that cannot be equal are masked, see MASKS. DIFFERENCES lists intended differences.
 
-usage: /usr/bin/python3 replies_same.py [PROGRAM [STEPS [SEED [SERVERS]]]]; exit code 77 without Apache's jars. With SERVERS=3
+usage: python3 replies_same.py [PROGRAM [STEPS [SEED [SERVERS]]]]; exit code 77 without Apache's jars. With SERVERS=3
 there are two ensembles, and each session uses another server."""
 import random
 import re

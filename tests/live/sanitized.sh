@@ -9,6 +9,6 @@ export TERRARIUM
 "$TERRARIUM" version >/dev/null || exit 2
 nm "$TERRARIUM" | grep -q __asan_init || { echo "sanitized: $TERRARIUM was built without AddressSanitizer"; exit 2; }
 case $1 in
-*.py) exec tests/support/no_reports.sh /usr/bin/python3 "tests/live/$1" ;;
+*.py) exec tests/support/no_reports.sh python3 "tests/live/$1" ;;
 *) exec tests/support/no_reports.sh "tests/live/$1" ;;
 esac

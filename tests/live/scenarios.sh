@@ -59,7 +59,7 @@ for file in $files; do
         tail -n 60 "$out.live"
     fi
     tail -n 1 "$out.live"
-    /usr/bin/python3 - "$out.json" <<'END_OF_PYTHON' || complain "$file: the recording of the real run is not whole"
+    python3 - "$out.json" <<'END_OF_PYTHON' || complain "$file: the recording of the real run is not whole"
 import json, sys
 with open(sys.argv[1], encoding="utf-8") as file:
     events = json.load(file)["events"]

@@ -2,7 +2,7 @@
 
 Times, zxids and session ids are normalised, lists of ephemeral nodes are sorted. Apache's shell prints events in a thread of its
 own, so the script waits for the events that a line causes (the number before the bar) before it continues.
-usage: /usr/bin/python3 shell_same.py [PROGRAM]; exit code 77 without Apache's jars."""
+usage: python3 shell_same.py [PROGRAM]; exit code 77 without Apache's jars."""
 import os
 import re
 

@@ -1,5 +1,5 @@
 """terminal.py - tests the interactive shell (prompt, completion, events printed above the input line, no secrets in the
-history) and ./dev ensemble. usage: /usr/bin/python3 terminal.py [PROGRAM]"""
+history) and ./dev ensemble. usage: python3 terminal.py [PROGRAM]"""
 import os
 import pty
 import select

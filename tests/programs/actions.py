@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the actions of an operator. usage: actions.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path

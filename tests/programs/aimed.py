@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests aimed worlds, their events and words, and the bounds of calibration. usage: aimed.py PROGRAM [CHECK...]"""
 import os
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the faults and the states that a search could otherwise miss. usage: blind_spots.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests `cluster programs` and `cluster maelstrom`. usage: clusters.py PROGRAM [CHECK...]"""
 import re
 import resource

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Fails if a modelled system call is not compared with Linux. usage: compared.py PROGRAM
 
 Other tests compare the output of these programs on Linux and in the simulator. Here, strace shows which calls they

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests `sim new --compose` and `sim images`.
 
 usage: compose.py PROGRAM [CHECK...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that converted services have Docker's volumes, /tmp and restart policies.
 
 usage: compose_containers.py PROGRAM [CHECK...]

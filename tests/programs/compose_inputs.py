@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that a project from `sim new --compose` notices changes of its images and of its Compose file.
 
 usage: compose_inputs.py PROGRAM [CHECK...]

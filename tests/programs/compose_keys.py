@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the decisions for the keys of a Compose file, and the choice of the workload.
 
 usage: compose_keys.py PROGRAM [CHECK...]

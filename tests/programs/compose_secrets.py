@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that a project from `sim new --compose` has no value of a variable in a file that is committed.
 
 usage: compose_secrets.py PROGRAM [CHECK...]

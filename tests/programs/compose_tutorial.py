@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Follows docs/how-to/test-your-containers.md, with images that are built from Debian's programs.
 
 usage: compose_tutorial.py PROGRAM

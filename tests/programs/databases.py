@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the real systems of examples/systems/. usage: databases.py PROGRAM [CHECK...]"""
 import os
 import re

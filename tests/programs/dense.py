@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests calibration, dense worlds and their words. usage: dense.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path

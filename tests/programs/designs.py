@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The verdicts of `sim fuzz --strict` on broken and on unusual but correct systems. usage: designs.py PROGRAM [ROW...]
 
 Most rows bring their own fault, so that no verdict depends on a lucky seed.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the simulated disk of unmodified programs. usage: disk.py PROGRAM [CHECK...]"""
 import difflib
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests what a finding says about the servers: between conflicting operations, and before a failed test.
 
 usage: events.py PROGRAM [CHECK...]

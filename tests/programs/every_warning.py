@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Triggers each warning of a run. usage: every_warning.py PROGRAM [CHECK...]
 
 The codes come from the source, so a new one fails this test until it has a row. In a row, a semicolon ends a line.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests each row of the table in docs/simulate/exits.md. usage: exits.py PROGRAM [CHECK...]"""
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests what a finding says, when it comes, and its group. usage: explained.py PROGRAM [CHECK...]"""
 import json
 import re

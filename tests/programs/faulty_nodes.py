@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests twins of unmodified programs, and the CometBFT example. usage: faulty_nodes.py PROGRAM [CHECK...]"""
 import re
 import resource

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the option features= of the `cluster` line. usage: features.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path

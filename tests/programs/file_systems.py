@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares the simulated disk with real file systems. usage: file_systems.py PROGRAM [ext4|xfs|btrfs...]
 
 Each random sequence of calls runs on a mounted image, and a copy of that image stands for a power loss. The simulator

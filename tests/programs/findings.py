@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests docs/simulate/findings.md: a user's properties, the explanation of a finding, and the ways to look into it.
 
 usage: findings.py PROGRAM [CHECK...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the line `first-start`, its cache, and the kind of fault of the same name.
 
 usage: first_start.py PROGRAM [CHECK...]

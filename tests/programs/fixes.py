@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that a saved finding tells whether its bug is fixed. usage: fixes.py PROGRAM [CHECK...]"""
 import json
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests what the simulator reports after a fork has used epochs and zxids again. usage: forks.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests groups of findings, known findings, and the assertions of the Antithesis SDKs.
 
 usage: groups.py PROGRAM [CHECK...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that servers and client programs that hang are found and named. usage: hangs.py PROGRAM [CHECK...]"""
 from pathlib import Path
 

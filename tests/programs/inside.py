@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests stacks, frames, core files and the contents of messages. usage: inside.py PROGRAM [CHECK...]"""
 import json
 import os

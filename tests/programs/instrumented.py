@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the library that replaces libvoidstar.so: assertions, and switches at basic blocks.
 
 usage: instrumented.py PROGRAM [CHECK...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Finds the two deliberate bugs of the job queue in docs/how-to/test-your-application.md, and none without them.
 
 usage: jobs.py PROGRAM [CHECK...]

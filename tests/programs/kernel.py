@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the tracer and the kernel model. usage: kernel.py PROGRAM [CHECK...]"""
 import difflib
 import fcntl

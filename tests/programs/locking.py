@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests lone decisions and their random worlds, with PBFT as a program. usage: locking.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares /proc, /sys, /dev and /run with those of Linux. usage: machine.py PROGRAM [CHECK...]"""
 import glob
 import json

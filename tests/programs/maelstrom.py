@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests `sim maelstrom` and the workloads of Gossip Glomers. usage: maelstrom.py PROGRAM [CHECK...]"""
 import json
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that findings and reports mask secrets, and that checks still see them. usage: masks.py PROGRAM [CHECK...]"""
 import shutil
 from pathlib import Path

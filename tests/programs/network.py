@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares the network of unmodified programs with Linux's. usage: network.py PROGRAM [CHECK...]"""
 import difflib
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Combines each output option of `sim run` with each kind of cluster. usage: output_options.py PROGRAM [CHECK...]
 
 Each option must write its output, and leave the verdict and the fingerprint as they are.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests how the outputs of unmodified programs look to loggers and buffers. usage: outputs.py PROGRAM [CHECK...]"""
 import json
 from pathlib import Path

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Replays worlds on another kernel and processor. usage: portable.py PROGRAM [CHECK...]
 
 Each world has a workload and a crash, and must have the same fingerprint here and in other_machine.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the commands that Terrarium prints, and those that they print. usage: printed.py PROGRAM [CHECK...]"""
 import os
 import re

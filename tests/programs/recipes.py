@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the commands of docs/how-to/find-blind-spots.md. usage: recipes.py PROGRAM [CHECK...]"""
 import os
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that no later restart or upgrade hides a failure. usage: recovery.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path

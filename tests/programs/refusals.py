@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Triggers each warning about a feature that the model of Linux lacks. usage: refusals.py PROGRAM [CHECK...]
 
 The warnings come from the source, so a new one fails this test until refused_calls.c uses its feature.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that a saved finding fails before the fix and passes after it. usage: regressions.py PROGRAM [CHECK...]"""
 import os
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the entries of docs/simulate/images.md, with roots that are made from this machine's programs.
 
 usage: roots.py PROGRAM [CHECK...]

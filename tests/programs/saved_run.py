@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Replays a finding of unmodified programs, and compares its fingerprint with the saved one.
 
 usage: saved_run.py PROGRAM [renew]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the real server and Apache ZooKeeper in the simulator. usage: servers.py PROGRAM [CHECK...]"""
 import json
 import os

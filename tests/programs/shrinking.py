@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that a finding in programs shrinks quickly, and is never lost. usage: shrinking.py PROGRAM [CHECK...]"""
 import os
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the commands of packaging/fleet/README.md on a private Slurm cluster of two nodes on this machine.
 
 usage: slurm.py PROGRAM [CHECK...]

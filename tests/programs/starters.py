@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Uses the starters for programs with a copy of the installed files, as a user without privileges.
 
 usage: starters.py PROGRAM [kazoo|curator|servers|padding|scripts|loop]

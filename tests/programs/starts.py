@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that ordinary programs start, and that the host does not steer them. usage: starts.py PROGRAM [CHECK...]"""
 import os
 import re

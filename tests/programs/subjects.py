@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the borders of rules that reject a run without a subject: each near miss must pass.
 
 untested.py has the plain cases. usage: subjects.py PROGRAM [CHECK...]

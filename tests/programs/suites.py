@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs tests of CPython and Go, from their installed packages, in the simulator. usage: suites.py PROGRAM [SUITE...]
 
 A test that does not pass must be in suites/expected.txt, and its run must name the unsupported feature that is listed

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the descriptions of whole systems: --programs, steps, groups and zookeeper=.
 
 usage: systems.py PROGRAM [CHECK...]

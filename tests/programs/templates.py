@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the test templates of docs/simulate/templates.md. usage: templates.py PROGRAM [CHECK...]"""
 import re
 import shutil

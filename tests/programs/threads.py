@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests docs/simulate/linux.md: stalls, switches at locks, and incidental calls.
 
 usage: threads.py PROGRAM [CHECK...]

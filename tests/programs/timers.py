@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the late timers of idle threads, and their safeguard. usage: timers.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path

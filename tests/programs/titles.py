@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that a finding and its title name the true cause. usage: titles.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path

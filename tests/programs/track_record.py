@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Replays the scenarios of results/track-record.md. usage: track_record.py PROGRAM [CHECK...]
 
 The schedule of a program depends on its build, so each scenario has a range of seeds. It runs until the old release

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests service=txn, txn-list-append and examples/transactions/. usage: transactions.py PROGRAM [CHECK...]"""
 import json
 import os

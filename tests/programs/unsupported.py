@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the reports of unsupported features, and the limits for runaway programs.
 
 usage: unsupported.py PROGRAM [CHECK...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that no way of testing nothing passes by default, in a search or in the confirmation of a fix.
 
 usage: untested.py PROGRAM [--table] [--keep] [WORD...]

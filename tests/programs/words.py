@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests the scenario words and the options for unmodified programs. usage: words.py PROGRAM [CHECK...]"""
 import json
 import os

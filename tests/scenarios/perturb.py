@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Shows that every expectation in the shipped scenarios can fail (mutants/README.md).
 
 usage: perturb.py TERRARIUM FILE...

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Opens a scenario in Vim with the generated syntax file, and compares the group of each word."""
 import itertools
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Builds the manual's web site and tests it. A small manual with mistakes shows that the checks can fail."""
 import json
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that tools/mutants_sample gives each of its three results to a mutant that deserves it.
 
 usage: mutant_sample.py PROGRAM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Tests that tools/same notices a planted change in each of its groups. usage: same.py PROGRAM"""
 import subprocess
 from pathlib import Path

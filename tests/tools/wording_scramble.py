@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs $WORDING_PROGRAM without its output, and replaces the sentences in the recording that it writes.
 
 Only the names of processes survive, in the explanation of a finding. With WORDING_KEEP set, the recording is left as it is.

@@ -86,7 +86,7 @@ tests() {
 
 # report NAME SECONDS: what passed and failed, with the names of the latter in NAME.failed
 report() {
-    /usr/bin/python3 - "$@" <<'END_OF_PYTHON'
+    python3 - "$@" <<'END_OF_PYTHON'
 import glob, sys
 import xml.etree.ElementTree as xml
 name, seconds = sys.argv[1:]

@@ -17,7 +17,7 @@ tests/wide/fetch_kazoo.sh "$version" || exit 1
 suite() {
     name=$place/$1 path=$2
     shift 2
-    port=$(/usr/bin/python3 tests/support/ports.py --in-a-row 30) # the harness takes ports from this one on
+    port=$(python3 tests/support/ports.py --in-a-row 30) # the harness takes ports from this one on
     (cd "$place" && CI="" PATH=$path ZOOKEEPER_CLASSPATH="$jars/*" ZOOKEEPER_VERSION=${release#zookeeper-} ZOOKEEPER_PORT_OFFSET=$port \
         venv/bin/python -m pytest -q -p no:cacheprovider --timeout 120 --rootdir . "$@") >"$name.out" 2>&1
     grep -aE '^[0-9]+ (passed|failed|skipped).* in ' "$name.out" || { tail -n 20 "$name.out"; exit 1; }
