@@ -27,7 +27,12 @@
     X(ORDER, "out of order")               \
     X(BUSY, "too many are waiting")
 
+/* Users' programs may compile this header as C11. */
+#if defined(__STDC_VERSION__) && __STDC_VERSION__ >= 202311L
+enum [[nodiscard]] err {
+#else
 enum err {
+#endif
 #define X(name, text) ERR_##name,
     ERR_MAP(X)
 #undef X

@@ -99,7 +99,9 @@ END_TEST
 START_TEST(test_a_commit_writes_the_files)
 {
     open_dynamic();
-    members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005),
+        ERR_OK);
     fx_clear(&fx);
     members_commit_seen(&members, &fx, 2);
 
@@ -133,8 +135,12 @@ END_TEST
 START_TEST(test_a_second_proposal_commits_the_first)
 {
     open_dynamic();
-    members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005);
-    members_log(&members, &fx, span_text(LINES(1) LINES(3) "version=100000009"), 0x100000009);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005),
+        ERR_OK);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(3) "version=100000009"), 0x100000009),
+        ERR_OK);
 
     ck_assert_uint_eq(members_version(&members), 0x100000005);
     ck_assert_uint_eq(seen(), 0x100000009);
@@ -146,8 +152,11 @@ END_TEST
 START_TEST(test_what_was_only_seen_is_not_committed_by_a_proposal)
 {
     open_dynamic();
-    members_see(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"));
-    members_log(&members, &fx, span_text(LINES(1) LINES(3) "version=200000001"), 0x200000001);
+    ck_assert_int_eq(members_see(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005")),
+                     ERR_OK);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(3) "version=200000001"), 0x200000001),
+        ERR_OK);
 
     ck_assert_uint_eq(members_version(&members), 0);
     ck_assert_uint_eq(seen(), 0x200000001);
@@ -158,10 +167,15 @@ END_TEST
 START_TEST(test_truncation_forgets_what_it_took_away)
 {
     open_dynamic();
-    members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3);
-    members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005);
+    ck_assert_int_eq(members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3),
+                     ERR_OK);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005),
+        ERR_OK);
     fx_clear(&fx);
-    members_take_history(&members, &fx, span_text(FIRST "version=100000000"), MEMBERS_TRUNCATED);
+    ck_assert_int_eq(members_take_history(&members, &fx, span_text(FIRST "version=100000000"),
+                                          MEMBERS_TRUNCATED),
+                     ERR_OK);
 
     ck_assert_uint_eq(seen(), 0);
     ck_assert(removed("zoo.cfg.dynamic.next"));
@@ -175,15 +189,23 @@ END_TEST
 START_TEST(test_truncation_keeps_what_was_in_no_history)
 {
     open_dynamic();
-    members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3);
-    members_join(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"));
-    members_take_history(&members, &fx, span_text(FIRST "version=100000000"), MEMBERS_TRUNCATED);
+    ck_assert_int_eq(members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3),
+                     ERR_OK);
+    ck_assert_int_eq(members_join(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005")),
+                     ERR_OK);
+    ck_assert_int_eq(members_take_history(&members, &fx, span_text(FIRST "version=100000000"),
+                                          MEMBERS_TRUNCATED),
+                     ERR_OK);
     ck_assert_uint_eq(seen(), 0x100000005);
-    members_take_history(&members, &fx, span_text(LINES(1) LINES(3) "version=100000003"),
-                         MEMBERS_INSTALLED);
+    ck_assert_int_eq(members_take_history(&members, &fx,
+                                          span_text(LINES(1) LINES(3) "version=100000003"),
+                                          MEMBERS_INSTALLED),
+                     ERR_OK);
     ck_assert_uint_eq(seen(), 0x100000005);
-    members_take_history(&members, &fx, span_text(LINES(1) LINES(3) "version=200000001"),
-                         MEMBERS_INSTALLED);
+    ck_assert_int_eq(members_take_history(&members, &fx,
+                                          span_text(LINES(1) LINES(3) "version=200000001"),
+                                          MEMBERS_INSTALLED),
+                     ERR_OK);
     ck_assert_uint_eq(seen(), 0x200000001);
     close_all();
 }
@@ -192,11 +214,18 @@ END_TEST
 START_TEST(test_a_load_forgets_nothing)
 {
     open_dynamic();
-    members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3);
-    members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005);
-    members_take_history(&members, &fx, span_text(FIRST "version=100000000"), MEMBERS_LOADED);
+    ck_assert_int_eq(members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3),
+                     ERR_OK);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005),
+        ERR_OK);
+    ck_assert_int_eq(
+        members_take_history(&members, &fx, span_text(FIRST "version=100000000"), MEMBERS_LOADED),
+        ERR_OK);
     ck_assert_uint_eq(seen(), 0x100000005);
-    members_take_history(&members, &fx, span_text(LINES(1) "version=100000009"), MEMBERS_LOADED);
+    ck_assert_int_eq(members_take_history(&members, &fx, span_text(LINES(1) "version=100000009"),
+                                          MEMBERS_LOADED),
+                     ERR_OK);
     ck_assert_uint_eq(seen(), 0x100000009);
     close_all();
 }
@@ -206,8 +235,10 @@ END_TEST
 START_TEST(test_a_backup_is_no_configuration)
 {
     open_dynamic();
-    members_take_history(&members, &fx, span_text(LINES(8) LINES(9) "version=700000009"),
-                         MEMBERS_LOADED);
+    ck_assert_int_eq(members_take_history(&members, &fx,
+                                          span_text(LINES(8) LINES(9) "version=700000009"),
+                                          MEMBERS_LOADED),
+                     ERR_OK);
     ck_assert_uint_eq(seen(), 0);
     close_all();
 }
@@ -220,15 +251,17 @@ START_TEST(test_a_streamed_tree)
     struct span text = span_text(LINES(1) LINES(2) "version=200000003");
 
     open_dynamic();
-    members_take_history(&members, &fx, text, MEMBERS_STREAMED);
+    ck_assert_int_eq(members_take_history(&members, &fx, text, MEMBERS_STREAMED), ERR_OK);
     ck_assert_uint_eq(seen(), 0x200000003);
     close_all();
 
     open_dynamic();
-    members_log(&members, &fx, span_text(LINES(1) LINES(3) "version=100000005"), 0x100000005);
-    members_take_history(&members, &fx, text, MEMBERS_STREAMED);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(3) "version=100000005"), 0x100000005),
+        ERR_OK);
+    ck_assert_int_eq(members_take_history(&members, &fx, text, MEMBERS_STREAMED), ERR_OK);
     ck_assert_uint_eq(seen(), 0x100000005);
-    members_take_history(&members, &fx, text, MEMBERS_INSTALLED);
+    ck_assert_int_eq(members_take_history(&members, &fx, text, MEMBERS_INSTALLED), ERR_OK);
     ck_assert_uint_eq(seen(), 0x200000003);
     close_all();
 }
@@ -237,12 +270,17 @@ END_TEST
 START_TEST(test_newleader_takes_back_what_is_in_no_history)
 {
     open_dynamic();
-    members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3);
-    members_see(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"));
-    members_join(&members, &fx, span_text(FIRST "version=100000000"));
+    ck_assert_int_eq(members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3),
+                     ERR_OK);
+    ck_assert_int_eq(members_see(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005")),
+                     ERR_OK);
+    ck_assert_int_eq(members_join(&members, &fx, span_text(FIRST "version=100000000")), ERR_OK);
     ck_assert_uint_eq(seen(), 0);
-    members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=200000001"), 0x200000001);
-    members_join(&members, &fx, span_text(FIRST "version=100000000")); /* it is in flight */
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=200000001"), 0x200000001),
+        ERR_OK);
+    ck_assert_int_eq(members_join(&members, &fx, span_text(FIRST "version=100000000")),
+                     ERR_OK); /* it is in flight */
     ck_assert_uint_eq(seen(), 0x200000001);
     close_all();
 }
@@ -253,7 +291,9 @@ END_TEST
 START_TEST(test_who_is_no_member_keeps_a_line_of_its_own)
 {
     open_dynamic();
-    members_commit(&members, &fx, span_text(LINES(2) LINES(3) "version=100000005"), -1);
+    ck_assert_int_eq(
+        members_commit(&members, &fx, span_text(LINES(2) LINES(3) "version=100000005"), -1),
+        ERR_OK);
     ck_assert_uint_eq(members_version(&members), 0x100000005);
     expect_written("zoo.cfg.dynamic.0", "server.1=s1:2888:3888:observer;0.0.0.0:2181\n"
                                         "server.2=s2:2888:3888:participant;0.0.0.0:2181\n"
@@ -262,15 +302,20 @@ START_TEST(test_who_is_no_member_keeps_a_line_of_its_own)
                                            "server.3=s3:2888:3888:participant;0.0.0.0:2181\n"
                                            "version=100000005");
     fx_clear(&fx);
-    members_log(&members, &fx, span_text(LINES(3) "version=100000006"), 0x100000006);
-    members_log(&members, &fx, span_text(LINES(3) LINES(4) "version=100000007"), 0x100000007);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(3) "version=100000006"), 0x100000006), ERR_OK);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(3) LINES(4) "version=100000007"), 0x100000007),
+        ERR_OK);
     expect_written("zoo.cfg.dynamic.0", "server.1=s1:2888:3888:observer;0.0.0.0:2181\n"
                                         "server.3=s3:2888:3888:participant;0.0.0.0:2181");
     expect_written("zoo.cfg.dynamic.next", "server.3=s3:2888:3888:participant;0.0.0.0:2181\n"
                                            "server.4=s4:2888:3888:participant;0.0.0.0:2181\n"
                                            "version=100000007");
     fx_clear(&fx);
-    members_commit(&members, &fx, span_text(LINES(1) LINES(2) "version=100000008"), -1);
+    ck_assert_int_eq(
+        members_commit(&members, &fx, span_text(LINES(1) LINES(2) "version=100000008"), -1),
+        ERR_OK);
     expect_written("zoo.cfg.dynamic.100000008", "server.1=s1:2888:3888:participant;0.0.0.0:2181\n"
                                                 "server.2=s2:2888:3888:participant;0.0.0.0:2181");
     ck_assert(removed("zoo.cfg.dynamic.next"));
@@ -351,7 +396,9 @@ START_TEST(test_a_file_that_was_not_written_is_written_again)
     struct input other = {.kind = IN_DONE, .done = {.tag = 9}};
 
     open_dynamic();
-    members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(2) "version=100000005"), 0x100000005),
+        ERR_OK);
     fx_clear(&fx);
     ck_assert(!members_on_done(&members, &other));
     ck_assert(members_on_done(&members, &done));
@@ -421,7 +468,9 @@ static void record_a_change(const char *text)
 START_TEST(test_the_record_keeps_both_memberships)
 {
     record_a_change(MOVED);
-    members_log(&members, &fx, span_text(LINES(1) LINES(4) "version=100000007"), 0x100000007);
+    ck_assert_int_eq(
+        members_log(&members, &fx, span_text(LINES(1) LINES(4) "version=100000007"), 0x100000007),
+        ERR_OK);
     keep_record();
 
     restart_with("reconfigEnabled=true\n" HERE);
@@ -429,7 +478,7 @@ START_TEST(test_the_record_keeps_both_memberships)
     ck_assert_ptr_nonnull(membership_find(members.ensemble.committed, 5));
     ck_assert_uint_eq(seen(), 0x100000007);
 
-    members_join(&members, &fx, span_text(MOVED));
+    ck_assert_int_eq(members_join(&members, &fx, span_text(MOVED)), ERR_OK);
     keep_record();
     restart_with(RECORDING HERE);
     ck_assert_uint_eq(seen(), 0);
@@ -491,8 +540,10 @@ END_TEST
 START_TEST(test_the_record_supersedes_the_lines_that_were_saved_last)
 {
     open_dynamic();
-    members_commit(&members, &fx, span_text(LINES(1) LINES(2) "version=100000003"), -1);
-    members_commit(&members, &fx, span_text(MOVED), -1);
+    ck_assert_int_eq(
+        members_commit(&members, &fx, span_text(LINES(1) LINES(2) "version=100000003"), -1),
+        ERR_OK);
+    ck_assert_int_eq(members_commit(&members, &fx, span_text(MOVED), -1), ERR_OK);
     members_on_done(&members,
                     &(struct input){.kind = IN_DONE, .done = {.tag = 7, .err = ERR_REFUSED}});
     members_on_done(&members, &(struct input){.kind = IN_DONE, .done = {.tag = 8}});
@@ -510,15 +561,20 @@ END_TEST
 START_TEST(test_a_backup_does_not_replace_a_saved_membership)
 {
     open_dynamic();
-    members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3);
-    members_take_history(&members, &fx, span_text(LINES(8) LINES(9) "version=700000009"),
-                         MEMBERS_LOADED);
-    members_take_history(&members, &fx, span_text(LINES(8) "version=700000002"), MEMBERS_TRUNCATED);
+    ck_assert_int_eq(members_commit(&members, &fx, span_text(FIRST "version=100000000"), 3),
+                     ERR_OK);
+    ck_assert_int_eq(members_take_history(&members, &fx,
+                                          span_text(LINES(8) LINES(9) "version=700000009"),
+                                          MEMBERS_LOADED),
+                     ERR_OK);
+    ck_assert_int_eq(members_take_history(&members, &fx, span_text(LINES(8) "version=700000002"),
+                                          MEMBERS_TRUNCATED),
+                     ERR_OK);
     ck_assert_uint_eq(seen(), 0);
     ck_assert(members_is_foreign_after(&members, 0x700000008));
     ck_assert(!members_is_foreign_after(&members, 0x700000009));
 
-    members_see_first(&members, &fx, 0x800000000);
+    ck_assert_int_eq(members_see_first(&members, &fx, 0x800000000), ERR_OK);
     ck_assert_uint_eq(seen(), 0x800000000);
     ck_assert_ptr_nonnull(membership_find(members.ensemble.seen, 1));
     close_all();

@@ -441,14 +441,15 @@ START_TEST(test_sync_waits_for_a_round_that_began_after_it)
 {
     bench_open(&bench, 5, 5, 0);
     bench_establish(&bench);
-    zab_leader_sync(&bench.leader, &bench.fx, 0, 0);
+    ck_assert_int_eq(zab_leader_sync(&bench.leader, &bench.fx, 0, 0), ERR_OK);
     bench_take(&bench);
     bench_expect(&bench, C1, PACKET_PING, zxid_make(1, 0));
     ck_assert_uint_eq(zab_leader_release_syncs(&bench.leader, &bench.fx), 0);
     bench_say_packet(&bench, C1, PACKET_PING, zxid_make(1, 0));
     /* one of four followers: with the leader only two of five */
     ck_assert_uint_eq(zab_leader_release_syncs(&bench.leader, &bench.fx), 0);
-    zab_leader_sync(&bench.leader, &bench.fx, 0, 0); /* arrives during the round */
+    ck_assert_int_eq(zab_leader_sync(&bench.leader, &bench.fx, 0, 0),
+                     ERR_OK); /* arrives during the round */
     bench_say_packet(&bench, C2, PACKET_PING, zxid_make(1, 0));
 
     ck_assert_uint_eq(zab_leader_release_syncs(&bench.leader, &bench.fx), 1);
@@ -465,7 +466,7 @@ START_TEST(test_sync_waits_for_what_was_proposed_before_it)
     bench_open(&bench, 3, 3, 0);
     bench_establish(&bench);
     propose(1);
-    zab_leader_sync(&bench.leader, &bench.fx, 0, 0);
+    ck_assert_int_eq(zab_leader_sync(&bench.leader, &bench.fx, 0, 0), ERR_OK);
     bench_take(&bench);
     bench_say_packet(&bench, C1, PACKET_PING, zxid_make(1, 1));
     ck_assert_uint_eq(zab_leader_release_syncs(&bench.leader, &bench.fx), 0);

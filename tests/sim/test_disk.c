@@ -907,7 +907,7 @@ START_TEST(test_rot_flips_one_bit_of_a_durable_file)
     uint32_t p = 0;
     struct file_view view;
 
-    sim_file_put(sim, p, DIR_DATA, span_text("a"), span_text("222"));
+    ck_assert_int_eq(sim_file_put(sim, p, DIR_DATA, span_text("a"), span_text("222")), ERR_OK);
     ck_assert(sim_file_rot(sim, p, DIR_DATA, span_text("a"), 1) == ERR_OK);
     ck_assert(sim_file_at(sim, p, 0, &view) && span_is(view.bytes, "232"));
     ck_assert(sim_file_rot(sim, p, DIR_DATA, span_text("a"), 3) == ERR_RANGE);
