@@ -77,29 +77,24 @@ static size_t secrets_value(struct span text, bool in_quotes)
     return own_quotes && len < text.len ? len + 1 : len;
 }
 
-static struct span secrets_skip(struct span text, size_t len)
-{
-    return span_make(text.at + len, text.len - len);
-}
-
 void secrets_print(struct text *out, struct span message)
 {
     bool in_quotes = false;
 
     for (size_t end; (end = secrets_find(message)) > 0;) {
-        const size_t separator = secrets_separator(secrets_skip(message, end));
+        const size_t separator = secrets_separator(span_after(message, end));
         size_t value = 0;
 
         for (size_t at = 0; at < end; at++) {
             in_quotes = in_quotes != (message.at[at] == '"');
         }
         text_span(out, span_make(message.at, end + separator));
-        message = secrets_skip(message, end + separator);
+        message = span_after(message, end + separator);
         if (separator > 0 && !span_has_prefix(message, SECRETS_PLACEHOLDER)) {
             value = secrets_value(message, in_quotes);
         }
         text_str(out, value > 0 ? SECRETS_MASK : "");
-        message = secrets_skip(message, value);
+        message = span_after(message, value);
     }
     text_span(out, message);
 }

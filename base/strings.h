@@ -6,18 +6,31 @@
 #include "base/text.h"
 
 /* A text is its own prefix and suffix. */
+static inline bool span_begins_with(struct span text, struct span start)
+{
+    return text.len >= start.len && span_equal(span_make(text.at, start.len), start);
+}
+
+static inline bool span_ends_with(struct span text, struct span end)
+{
+    return end.len == 0 ||
+           (text.len >= end.len && memcmp(text.at + text.len - end.len, end.at, end.len) == 0);
+}
+
 static inline bool span_has_prefix(struct span text, const char *prefix)
 {
-    const size_t len = strlen(prefix);
-
-    return text.len >= len && span_is(span_make(text.at, len), prefix);
+    return span_begins_with(text, span_text(prefix));
 }
 
 static inline bool span_has_suffix(struct span text, const char *suffix)
 {
-    const size_t len = strlen(suffix);
+    return span_ends_with(text, span_text(suffix));
+}
 
-    return len == 0 || (text.len >= len && memcmp(text.at + text.len - len, suffix, len) == 0);
+/* The text without its first `len` bytes, which it must have. */
+static inline struct span span_after(struct span text, size_t len)
+{
+    return span_make(text.at + len, text.len - len);
 }
 
 /* Remove the prefix if the text has it. */

@@ -1,5 +1,6 @@
 #include "base/text.h"
 
+#include "base/ascii.h"
 #include "base/ensure.h"
 #include "base/minmax.h"
 
@@ -124,21 +125,6 @@ void text_padded(struct text *text, int64_t value, uint32_t width)
     text_span(text, span_make(digits + TEXT_DIGITS_MAX - count, count));
 }
 
-/* Returns 16 if `byte` is not a digit. */
-static uint32_t text_digit_value(uint8_t byte)
-{
-    if (byte >= '0' && byte <= '9') {
-        return (uint32_t)(byte - '0');
-    }
-    if (byte >= 'a' && byte <= 'f') {
-        return (uint32_t)(byte - 'a') + 10;
-    }
-    if (byte >= 'A' && byte <= 'F') {
-        return (uint32_t)(byte - 'A') + 10;
-    }
-    return 16;
-}
-
 static enum err text_parse(struct span span, uint32_t base, uint64_t *value)
 {
     uint64_t sum = 0;
@@ -148,7 +134,7 @@ static enum err text_parse(struct span span, uint32_t base, uint64_t *value)
         return ERR_FORMAT;
     }
     for (size_t i = 0; i < span.len; i++) {
-        uint32_t digit = text_digit_value(span.at[i]);
+        uint32_t digit = ascii_digit_value(span.at[i]);
 
         if (digit >= base) {
             return ERR_FORMAT;

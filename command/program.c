@@ -2,6 +2,7 @@
  * third-party programs (sim/main.h), which have only the `sim` commands. */
 
 #include "base/array.h"
+#include "base/strings.h"
 #include "command/command.h"
 #include "command/outputs.h"
 
@@ -157,13 +158,6 @@ static const char *const meant[][2] = {
     {"check", "server --check"},
 };
 
-static bool ends_with(const char *word, const char *end)
-{
-    size_t len = strlen(word);
-
-    return len > strlen(end) && strcmp(word + len - strlen(end), end) == 0;
-}
-
 static int unknown_suggest(const char *word, const char *nearest)
 {
     fprintf(cli_message(), "command: unknown: \"%s\"; nearest: \"%s\"\n", word, nearest);
@@ -180,10 +174,10 @@ static int unknown(const char *word)
         cli_error(word, "options must follow the command, as in `terrarium server --help`");
         return CLI_USAGE;
     }
-    if (ends_with(word, ".scn") || ends_with(word, ".cfg")) {
+    if (span_has_suffix(span_text(word), ".scn") || span_has_suffix(span_text(word), ".cfg")) {
         fprintf(cli_message(),
                 "command: unknown: \"%s\"; to use this file, run `terrarium %s %s`\n", word,
-                ends_with(word, ".scn") ? "sim run" : "server", word);
+                span_has_suffix(span_text(word), ".scn") ? "sim run" : "server", word);
         return CLI_USAGE;
     }
     for (uint32_t i = 0; i < sizeof meant / sizeof meant[0]; i++) {
@@ -210,7 +204,7 @@ static int unknown_sim(const char *word)
     const char *words[COMMANDS_MAX + 1];
     uint32_t count = 0;
 
-    if (cli_program.own && ends_with(word, ".scn")) {
+    if (cli_program.own && span_has_suffix(span_text(word), ".scn")) {
         fprintf(cli_message(), "command: unknown: \"%s\"; to use this file, run `%srun %s`\n", word,
                 cli_program.sim, word);
         return CLI_USAGE;

@@ -1,5 +1,6 @@
 #include "base/codec/sums.h"
 
+#include "base/ascii.h"
 #include "base/ensure.h"
 #include "base/minmax.h"
 
@@ -41,11 +42,6 @@ static size_t sums_digest_try(enum sums_digest digest, struct span span, uint8_t
     return EVP_Digest(at, span.len, out, &len, sums_digest_method(digest), NULL) == 1 ? len : 0;
 }
 
-static uint8_t sums_lower(uint8_t c)
-{
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
-}
-
 static bool sums_name_is(struct span name, const char *wanted)
 {
     size_t at = 0;
@@ -57,7 +53,7 @@ static bool sums_name_is(struct span name, const char *wanted)
         while (at < name.len && name.at[at] == '-') {
             at++;
         }
-        if (at == name.len || sums_lower(name.at[at]) != sums_lower((uint8_t)*wanted)) {
+        if (at == name.len || ascii_lower(name.at[at]) != ascii_lower((uint8_t)*wanted)) {
             return false;
         }
         at++;

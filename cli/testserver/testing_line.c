@@ -1,6 +1,8 @@
 #include "cli/testserver/testing_line.h"
 
+#include "base/ascii.h"
 #include "base/quantity.h"
+#include "base/strings.h"
 #include "protocol/request/session.h"
 #include "protocol/server/server.h"
 #include "sim/scenario/scenario.h"
@@ -25,19 +27,9 @@ size_t testing_next_line(struct span text, size_t at)
     return at < text.len ? at + 1 : at;
 }
 
-static bool is_blank(uint8_t c)
-{
-    return c == ' ' || c == '\t';
-}
-
 static bool is_quote(uint8_t c)
 {
     return c == '"' || c == '\'';
-}
-
-static struct span after(struct span text, size_t count)
-{
-    return span_make(text.at + count, text.len - count);
 }
 
 static size_t arrow_length(struct span text)
@@ -61,8 +53,9 @@ static size_t word_length(struct span text)
     if (arrow_length(text) > 0) {
         return arrow_length(text);
     }
-    while (len < text.len && !is_blank(text.at[len]) &&
-           (text.at[0] == '/' || (text.at[len] != ',' && arrow_length(after(text, len)) == 0))) {
+    while (
+        len < text.len && !ascii_is_blank(text.at[len]) &&
+        (text.at[0] == '/' || (text.at[len] != ',' && arrow_length(span_after(text, len)) == 0))) {
         len++;
     }
     while (text.at[len - 1] == ',') {
@@ -75,11 +68,11 @@ struct span testing_take_word(struct span *rest)
 {
     struct span word;
 
-    while (rest->len > 0 && (is_blank(rest->at[0]) || rest->at[0] == ',')) {
-        *rest = after(*rest, 1);
+    while (rest->len > 0 && (ascii_is_blank(rest->at[0]) || rest->at[0] == ',')) {
+        *rest = span_after(*rest, 1);
     }
     word = span_make(rest->at, rest->len == 0 ? 0 : word_length(*rest));
-    *rest = after(*rest, word.len);
+    *rest = span_after(*rest, word.len);
     return word;
 }
 
@@ -191,7 +184,7 @@ static bool unquote(struct span word, struct bytes *path, struct text *why)
     size_t at = 1;
 
     while (at < word.len && word.at[at] != word.at[0]) {
-        struct span left = after(word, at + 1);
+        struct span left = span_after(word, at + 1);
         uint64_t byte = word.at[at++];
 
         if (byte == '\\' && word.at[0] == '"') {
@@ -300,7 +293,7 @@ bool testing_find_owners(struct testing *testing, struct span word, struct bytes
 static bool read_client(struct span word, uint64_t *number)
 {
     return word.len > 1 && (word.at[0] == 'c' || word.at[0] == 'C') &&
-           text_parse_u64(after(word, 1), number) == ERR_OK;
+           text_parse_u64(span_after(word, 1), number) == ERR_OK;
 }
 
 /* Java and kazoo print a session id as a signed number. */
@@ -309,7 +302,7 @@ static bool read_id(struct span word, uint64_t *session)
     int64_t negative;
 
     if (word.len > 2 && testing_word_is(span_make(word.at, 2), "0x")) {
-        return text_parse_hex(after(word, 2), session) == ERR_OK;
+        return text_parse_hex(span_after(word, 2), session) == ERR_OK;
     }
     if (text_parse_i64(word, &negative) == ERR_OK) {
         *session = (uint64_t)negative;
@@ -323,7 +316,7 @@ bool testing_is_client(const struct testing *testing, struct span word)
     uint64_t number;
 
     if (word.len > 0 && word.at[0] == '{') { /* not supported, but the error should say so */
-        word = after(word, 1);
+        word = span_after(word, 1);
         word.len -= word.len > 0 && word.at[word.len - 1] == '}' ? 1 : 0;
     }
     return sim_find(testing->sim, word) == SIM_NONE &&

@@ -66,16 +66,11 @@ static bool has_path(int32_t type)
            type != OP_WHO_AM_I && type != OP_CLOSE_SESSION && type != OP_RECONFIG;
 }
 
-static bool is_create(int32_t type)
-{
-    return type == OP_CREATE || type == OP_CREATE2 || type == OP_CREATE_CONTAINER ||
-           type == OP_CREATE_TTL;
-}
-
 static bool can_be_part(int32_t type)
 {
-    return type == TESTING_OP_ANY || is_create(type) || type == OP_DELETE || type == OP_SET_DATA ||
-           type == OP_CHECK || type == OP_GET_DATA || type == OP_GET_CHILDREN;
+    return type == TESTING_OP_ANY || zk_is_create(type) || type == OP_DELETE ||
+           type == OP_SET_DATA || type == OP_CHECK || type == OP_GET_DATA ||
+           type == OP_GET_CHILDREN;
 }
 
 /* ---- filters ---- */
@@ -90,8 +85,8 @@ static bool read_path(struct testing *testing, struct testing_rule *rule, struct
                       struct text *why)
 {
     /* A sequential create names the beginning of a path, which may end with a slash. */
-    bool prefix = !rule->below &&
-                  (is_create(rule->type) || rule->type == OP_MULTI || rule->type == TESTING_OP_ANY);
+    bool prefix = !rule->below && (zk_is_create(rule->type) || rule->type == OP_MULTI ||
+                                   rule->type == TESTING_OP_ANY);
 
     bytes_clear(&rule->path);
     if (!testing_read_path(word, prefix, &rule->path, why)) {

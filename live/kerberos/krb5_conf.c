@@ -52,11 +52,6 @@ struct conf {
     va_end(arguments);
 }
 
-static struct span conf_rest(struct span text, size_t from)
-{
-    return span_make(text.at + from, text.len - from);
-}
-
 /* Take the text before the first of `separators` off `rest`, and that separator too. */
 static struct span conf_take(struct span *rest, const char *separators)
 {
@@ -65,7 +60,7 @@ static struct span conf_take(struct span *rest, const char *separators)
     while (word.len < rest->len && strchr(separators, rest->at[word.len]) == NULL) {
         word.len++;
     }
-    *rest = conf_rest(*rest, word.len < rest->len ? word.len + 1 : word.len);
+    *rest = span_after(*rest, word.len < rest->len ? word.len + 1 : word.len);
     return word;
 }
 
@@ -179,7 +174,7 @@ static bool conf_copy_directive(struct conf *conf, struct span line)
 /* Java ignores the letter case of a section's name, and spaces around it. */
 static void conf_copy_section(struct conf *conf, struct span line)
 {
-    struct span rest = conf_rest(line, 1);
+    struct span rest = span_after(line, 1);
     struct span written = conf_take(&rest, "]");
     struct span name = text_trim(written);
 
@@ -192,7 +187,7 @@ static void conf_copy_section(struct conf *conf, struct span line)
         conf->repaired |= capital;
         conf_print(conf, "%c", capital ? name.at[i] - 'A' + 'a' : name.at[i]);
     }
-    conf_print(conf, "%.*s\n", CONF_TEXT(conf_rest(line, 1 + written.len)));
+    conf_print(conf, "%.*s\n", CONF_TEXT(span_after(line, 1 + written.len)));
 }
 
 /* In Java, one line can list several KDCs, and an IPv6 address needs no brackets. */
@@ -268,7 +263,7 @@ static void conf_copy_line(struct conf *conf, struct span raw)
     conf->repaired |= line.len != text_trim(raw).len;
     if (line.at[0] == '{' && conf->bare_key.len > 0) {
         conf_print(conf, "%.*s = {\n", CONF_TEXT(conf->bare_key));
-        line = text_trim(conf_rest(line, 1));
+        line = text_trim(span_after(line, 1));
     }
     conf->bare_key.len = 0;
     if (conf_copy_directive(conf, line)) {

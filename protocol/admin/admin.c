@@ -1,5 +1,6 @@
 #include "protocol/admin/admin.h"
 
+#include "base/ascii.h"
 #include "base/ensure.h"
 #include "base/text.h"
 #include "protocol/admin/admin_print.h"
@@ -306,11 +307,6 @@ bool admin_write_word(const struct admin *admin, struct span name, struct bytes 
 
 /* ---- whitelist ---- */
 
-static bool is_space(uint8_t c)
-{
-    return c == ' ' || c == '\t';
-}
-
 /* Is `name` or "*" among the comma-separated parts of `list`? */
 static bool list_has(struct span list, struct span name)
 {
@@ -323,10 +319,10 @@ static bool list_has(struct span list, struct span name)
             continue;
         }
         part = at == start ? span_make(NULL, 0) : span_make(list.at + start, at - start);
-        while (part.len > 0 && is_space(part.at[0])) {
+        while (part.len > 0 && ascii_is_blank(part.at[0])) {
             part = span_make(part.at + 1, part.len - 1);
         }
-        while (part.len > 0 && is_space(part.at[part.len - 1])) {
+        while (part.len > 0 && ascii_is_blank(part.at[part.len - 1])) {
             part.len--;
         }
         if (span_equal(part, name) || span_is(part, "*")) {

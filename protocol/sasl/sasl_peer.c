@@ -1,5 +1,6 @@
 #include "protocol/sasl/sasl_peer.h"
 
+#include "base/ascii.h"
 #include "base/ensure.h"
 #include "protocol/wire/wire_quorum.h"
 
@@ -132,11 +133,6 @@ void sasl_peer_reject(const struct sasl_peer *peer, struct fx *fx)
 
 /* ---- principals ---- */
 
-static uint8_t peer_lower(uint8_t c)
-{
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
-}
-
 /* The index of the first slash or at sign from `from` on, or the length. */
 static size_t peer_separator(struct span principal, size_t from)
 {
@@ -175,7 +171,7 @@ void sasl_peer_target(struct span pattern, struct span host, struct text *princi
     before = (size_t)(mark.at - pattern.at);
     text_span(principal, span_make(pattern.at, before));
     for (size_t i = 0; i < host.len; i++) {
-        text_char(principal, (char)peer_lower(host.at[i]));
+        text_char(principal, (char)ascii_lower(host.at[i]));
     }
     text_span(principal, span_make(mark.at + mark.len, pattern.len - before - mark.len));
 }
@@ -194,7 +190,7 @@ bool sasl_peer_is_of_host(struct span principal, struct span host)
     if (own.len == 0 || own.len != host.len || own.at + own.len == principal.at + principal.len) {
         return false;
     }
-    while (same < own.len && own.at[same] == peer_lower(host.at[same])) {
+    while (same < own.len && own.at[same] == ascii_lower(host.at[same])) {
         same++;
     }
     return same == own.len || span_equal(own, host);

@@ -1,5 +1,6 @@
 #include "protocol/sasl/sasl_rules.h"
 
+#include "base/ascii.h"
 #include "base/minmax.h"
 #include "base/strings.h"
 #include "protocol/sasl/pattern.h"
@@ -48,11 +49,6 @@ struct parameters {
     bool is_replacement; /* a backslash quotes, and a number ends before it would exceed `last` */
 };
 
-static bool is_digit_at(struct span text, size_t at)
-{
-    return at < text.len && text.at[at] >= '0' && text.at[at] <= '9';
-}
-
 /* Errors: ERR_FORMAT: a $ has no valid number, or the text ends with a backslash; ERR_LONG. */
 static enum err fill_in(struct span template, const struct parameters *parameters,
                         struct bytes *out)
@@ -72,8 +68,8 @@ static enum err fill_in(struct span template, const struct parameters *parameter
             bytes_u8(out, c);
             continue;
         }
-        number = is_digit_at(template, at) ? template.at[at++] - (uint64_t)'0' : UINT64_MAX;
-        while (number <= parameters->last && is_digit_at(template, at) &&
+        number = ascii_is_digit_at(template, at) ? template.at[at++] - (uint64_t)'0' : UINT64_MAX;
+        while (number <= parameters->last && ascii_is_digit_at(template, at) &&
                (!parameters->is_replacement ||
                 number * 10 + template.at[at] - '0' <= parameters->last)) {
             number = number * 10 + template.at[at++] - '0';

@@ -203,12 +203,6 @@ static bool wire_multi_allows(int32_t outer, int32_t type)
     }
 }
 
-static bool wire_is_create(int32_t type)
-{
-    return type == OP_CREATE || type == OP_CREATE2 || type == OP_CREATE_CONTAINER ||
-           type == OP_CREATE_TTL;
-}
-
 struct wire_multi_header wire_read_multi_header(struct reader *reader)
 {
     struct wire_multi_header header;
@@ -488,7 +482,7 @@ void wire_multi_end(struct bytes *bytes)
 
 int32_t wire_multi_type(const struct wire_request *op)
 {
-    if (!wire_is_create(op->type)) {
+    if (!zk_is_create(op->type)) {
         return op->type;
     }
     switch (op->flags) {

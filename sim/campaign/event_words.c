@@ -1,5 +1,6 @@
 #include "sim/campaign/event_words.h"
 
+#include "base/ascii.h"
 #include "base/minmax.h"
 #include "sim/scenario/verbs.h"
 #include "sim/world/program.h"
@@ -9,16 +10,6 @@
 #define BLOCK_BYTES    4096u
 #define FRAGMENT_BYTES 64u
 #define LINE_BYTES     400u /* the rest of a line is data */
-
-static bool is_digit(uint8_t byte)
-{
-    return byte >= '0' && byte <= '9';
-}
-
-static bool is_letter(uint8_t byte)
-{
-    return (byte | 0x20) >= 'a' && (byte | 0x20) <= 'z';
-}
 
 /* A run of letters and digits, or else one byte. */
 struct token {
@@ -34,10 +25,10 @@ static struct token token_at(struct span text, size_t at)
     for (; at + token.len < text.len; token.len++) {
         const uint8_t byte = text.at[at + token.len];
 
-        if (!is_digit(byte) && !is_letter(byte)) {
+        if (!ascii_is_digit(byte) && !ascii_is_letter(byte)) {
             break;
         }
-        token.varies = token.varies || is_digit(byte);
+        token.varies = token.varies || ascii_is_digit(byte);
     }
     if (token.len == 0) {
         return (struct token){.len = 1, .varies = text.at[at] < ' ' || text.at[at] > '~'};
@@ -99,7 +90,7 @@ static bool looks_random(const char *part, size_t len)
     uint32_t signs = 0;
 
     for (size_t i = 0; i < len; i++) {
-        if (is_digit((uint8_t)part[i])) {
+        if (ascii_is_digit((uint8_t)part[i])) {
             return true;
         }
         signs += i > 0 && part[i] <= 'Z' && part[i - 1] >= 'a';
@@ -109,7 +100,7 @@ static bool looks_random(const char *part, size_t len)
 
 static bool is_in_name(char sign)
 {
-    return is_digit((uint8_t)sign) || is_letter((uint8_t)sign) || sign == '_';
+    return ascii_is_digit((uint8_t)sign) || ascii_is_letter((uint8_t)sign) || sign == '_';
 }
 
 bool event_words_mask_random(char *name, const char *other)

@@ -1,6 +1,7 @@
 /* recurrence.c - does a run of a saved finding, perhaps with other programs, fail as it did? */
 #include "sim/finding/finding.h"
 
+#include "base/ascii.h"
 #include "base/minmax.h"
 #include "base/strings.h"
 #include "sim/programs/layer/layer.h"
@@ -23,11 +24,6 @@ struct plain {
 
 /* ---- texts without what a new build changes ---- */
 
-static bool is_digit(uint8_t byte)
-{
-    return byte >= '0' && byte <= '9';
-}
-
 /* The length of the line number or the address at the start of the text. */
 static size_t place_length(struct span text)
 {
@@ -37,11 +33,11 @@ static size_t place_length(struct span text)
     if (span_has_prefix(text, ":N") && (text.len == 2 || !isalpha(text.at[2]))) {
         return strlen(":N"); /* a cause has already lost its numbers */
     }
-    if (!is_address && (text.len < 2 || text.at[0] != ':' || !is_digit(text.at[1]))) {
+    if (!is_address && (text.len < 2 || text.at[0] != ':' || !ascii_is_digit(text.at[1]))) {
         return 0;
     }
-    while (len < text.len &&
-           (is_digit(text.at[len]) || (is_address && text.at[len] >= 'a' && text.at[len] <= 'f'))) {
+    while (len < text.len && (ascii_is_digit(text.at[len]) ||
+                              (is_address && text.at[len] >= 'a' && text.at[len] <= 'f'))) {
         len++;
     }
     return len;

@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "base/nearest.h"
+#include "base/strings.h"
 
 /* history_edn.c - splits EDN into forms, without recursion or allocation. */
 
@@ -23,15 +24,10 @@ static const uint8_t edn_delimiters[256] = {
     ['('] = EDN_LIST,  ['['] = EDN_LIST,   ['{'] = EDN_MAP,  [')'] = EDN_CLOSE, [']'] = EDN_CLOSE,
     ['}'] = EDN_CLOSE, ['"'] = EDN_STRING, [','] = EDN_ATOM, [';'] = EDN_ATOM};
 
-static struct span edn_after(struct span text, size_t len)
-{
-    return span_make(text.at + len, text.len - len);
-}
-
 static struct span edn_skip(struct span text, const char *also)
 {
     while (text.len > 0 && (text.at[0] <= ' ' || edn_among(text.at[0], also))) {
-        text = edn_after(text, 1);
+        text = span_after(text, 1);
     }
     return text;
 }
@@ -55,7 +51,7 @@ static bool edn_token(struct edn_reader *in, struct edn_form *form)
     while (rest.len > 0 && rest.at[0] == ';') {
         const uint8_t *end = memchr(rest.at, '\n', rest.len);
 
-        rest = edn_skip(edn_after(rest, end == NULL ? rest.len : (size_t)(end - rest.at)), ",");
+        rest = edn_skip(span_after(rest, end == NULL ? rest.len : (size_t)(end - rest.at)), ",");
     }
     if (rest.len == 0) {
         return false;
@@ -86,7 +82,7 @@ static bool edn_token(struct edn_reader *in, struct edn_form *form)
         form->kind = c == '#' && (len == 1 || !edn_among(rest.at[1], "#'")) ? EDN_TAG : EDN_ATOM;
         form->text = span_make(rest.at, len);
     }
-    in->rest = edn_after(rest, len);
+    in->rest = span_after(rest, len);
     return true;
 }
 
@@ -110,13 +106,13 @@ static bool edn_token_of_structure(struct edn_reader *in, struct edn_form *token
     }
     if (at < rest.len && edn_delimiters[rest.at[at]] >= EDN_LIST) {
         *token = (struct edn_form){.kind = edn_delimiters[rest.at[at]], .start = rest.at + at};
-        in->rest = edn_after(rest, at + 1);
+        in->rest = span_after(rest, at + 1);
         return true;
     }
     while (at > 0 && rest.at[at - 1] > ' ' && rest.at[at - 1] != ',') {
         at--;
     }
-    in->rest = edn_after(rest, at);
+    in->rest = span_after(rest, at);
     return edn_token(in, token);
 }
 
@@ -190,7 +186,7 @@ bool edn_next_small_number(struct edn_reader *in, uint32_t *number)
         return false;
     }
     *number = value;
-    in->rest = edn_after(rest, len);
+    in->rest = span_after(rest, len);
     return true;
 }
 
@@ -201,7 +197,7 @@ static bool edn_has_maps(struct span text)
         return false;
     }
     if (text.at[0] == '{') {
-        text = edn_skip(edn_after(text, 1), ",");
+        text = edn_skip(span_after(text, 1), ",");
         return text.len > 0 && text.at[0] == ':';
     }
     return text.at[0] == ';' || (text.at[0] == '#' && text.at[1] >= 'A');
@@ -237,10 +233,10 @@ struct span edn_find_operation(struct span line)
         while (word.len < rest.len && rest.at[word.len] > ' ') {
             word.len++;
         }
-        rest = edn_after(rest, word.len);
+        rest = span_after(rest, word.len);
         if (word.at[0] == ':' && nearest_index(":invoke|:ok|:fail|:info", word) != NEAREST_NONE &&
             (span_is(last, ":nemesis") || text_parse_u64(last, &process) == ERR_OK)) {
-            return edn_after(line, (size_t)(last.at - line.at));
+            return span_after(line, (size_t)(last.at - line.at));
         }
         last = word;
     }

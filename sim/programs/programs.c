@@ -119,11 +119,6 @@ static struct span find_separator(struct span text)
     return (struct span){0};
 }
 
-static struct span after(struct span text, size_t len)
-{
-    return span_make(text.at + len, text.len - len);
-}
-
 /* The length of the placeholder at the start of `text`, or 0. That of a list ends with its name. */
 static size_t match_length(const struct program_placeholder *it, struct span text)
 {
@@ -135,7 +130,7 @@ static size_t match_length(const struct program_placeholder *it, struct span tex
     if (text.at[len] == (uint8_t)it->name[len]) {
         return it->each == NULL ? len + 1 : len;
     }
-    return it->each != NULL && find_separator(after(text, len)).at != NULL ? len : 0;
+    return it->each != NULL && find_separator(span_after(text, len)).at != NULL ? len : 0;
 }
 
 /* Copy `rest` up to the first placeholder with tables, and return that; NULL at the end. */
@@ -156,7 +151,7 @@ static const struct program_placeholder *fill_plain(const struct programs *progr
         } else if (it->each == NULL) {
             bytes_raw(out, it->value.at, it->value.len);
         }
-        *rest = after(*rest, len);
+        *rest = span_after(*rest, len);
         if (it->each != NULL) {
             return it;
         }
@@ -171,10 +166,10 @@ static struct span fill_list(const struct programs *programs, struct bytes *out,
     struct span separator = find_separator(rest);
     struct span format = span_text("{name}");
 
-    rest = after(rest, separator.at == NULL ? 0 : separator.len + 2);
+    rest = span_after(rest, separator.at == NULL ? 0 : separator.len + 2);
     if (rest.at[0] == ':') {
-        format = span_make(rest.at + 1, length_inside(programs, after(rest, 1)));
-        rest = after(rest, 1 + format.len);
+        format = span_make(rest.at + 1, length_inside(programs, span_after(rest, 1)));
+        rest = span_after(rest, 1 + format.len);
     }
     if (separator.at == NULL) { /* the lines of a file need no commas */
         separator = span_text(format.len > 0 && format.at[format.len - 1] == '\n' ? "" : ",");
@@ -185,7 +180,7 @@ static struct span fill_list(const struct programs *programs, struct bytes *out,
         bytes_raw(out, separator.at, i == 0 ? 0 : separator.len);
         (void)fill_plain(programs, out, &item, list->each[i]);
     }
-    return after(rest, rest.len > 0 ? 1 : 0);
+    return span_after(rest, rest.len > 0 ? 1 : 0);
 }
 
 static char *fill_word(struct mem *mem, const struct programs *programs, const char *word,
@@ -228,13 +223,13 @@ static char *fill_braces(struct guest_run *run, const struct programs *programs,
 static bool ends_in_list(const struct programs *programs, struct span text,
                          const struct program_placeholder *table)
 {
-    for (; text.len > 0; text = after(text, literal_length(programs, text))) {
+    for (; text.len > 0; text = span_after(text, literal_length(programs, text))) {
         for (const struct program_placeholder *it = table; it->name != NULL; it++) {
             const size_t len = strlen(it->name) - 1;
 
             if (it->each != NULL && len < text.len && text.at[len] == '(' &&
                 memcmp(text.at, it->name, len) == 0 &&
-                length_inside(programs, after(text, len)) == text.len - len) {
+                length_inside(programs, span_after(text, len)) == text.len - len) {
                 return true;
             }
         }

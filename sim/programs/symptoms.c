@@ -1,6 +1,7 @@
 #include "sim/programs/symptoms.h"
 
 #include "base/array.h"
+#include "base/ascii.h"
 #include "base/json.h"
 
 #include <errno.h>
@@ -9,14 +10,9 @@
 #define EXAMINED_BYTES 400u /* of a line */
 #define PREFIX_BYTES   48u  /* a later time of day is a part of the message */
 
-static bool is_digit(uint8_t byte)
-{
-    return byte >= '0' && byte <= '9';
-}
-
 static bool is_word_byte(uint8_t byte)
 {
-    return is_digit(byte) || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z');
+    return ascii_is_digit(byte) || ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z');
 }
 
 /* In a pattern, # stands for a digit. */
@@ -24,7 +20,7 @@ static bool has_at(struct span line, size_t at, const char *pattern)
 {
     for (; *pattern != 0; pattern++, at++) {
         if (at == line.len ||
-            (*pattern == '#' ? !is_digit(line.at[at]) : line.at[at] != (uint8_t)*pattern)) {
+            (*pattern == '#' ? !ascii_is_digit(line.at[at]) : line.at[at] != (uint8_t)*pattern)) {
             return false;
         }
     }
@@ -90,7 +86,7 @@ static bool is_numbered(struct span line)
 {
     size_t len = 0;
 
-    while (len < line.len && is_digit(line.at[len])) {
+    while (len < line.len && ascii_is_digit(line.at[len])) {
         len++;
     }
     return len == 0 ? line.at[0] == '#' && has_at(line, 1, "#")
@@ -269,7 +265,7 @@ void symptom_put_without_numbers(struct span words, struct text *text)
         }
         for (word_at = at; at < words.len && (is_word_byte(words.at[at]) || words.at[at] >= 0x80);
              at++) {
-            number = number || is_digit(words.at[at]);
+            number = number || ascii_is_digit(words.at[at]);
         }
         if (number && (after_number || !begun)) {
             continue;
@@ -295,7 +291,7 @@ static struct span after_timestamp(struct span line)
         at++;
     }
     while (at < line.len &&
-           (!is_word_byte(line.at[at]) || is_digit(line.at[at]) || line.at[at] == 'Z')) {
+           (!is_word_byte(line.at[at]) || ascii_is_digit(line.at[at]) || line.at[at] == 'Z')) {
         at++;
     }
     return at == line.len ? line : span_make(line.at + at, line.len - at);

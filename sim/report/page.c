@@ -1,3 +1,4 @@
+#include "base/strings.h"
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/load/guests.h"
@@ -11,16 +12,9 @@
 /* page.c - the --view option of several commands: writes a run as an HTML page or a JSON
  * recording. */
 
-static bool ends_in(const char *path, const char *ending)
-{
-    const char *dot = strrchr(path, '.');
-
-    return dot != NULL && strcmp(dot, ending) == 0;
-}
-
 bool cli_view_ready(const char *path)
 {
-    if (!ends_in(path, ".html") && !ends_in(path, ".json")) {
+    if (!span_has_suffix(span_text(path), ".html") && !span_has_suffix(span_text(path), ".json")) {
         cli_error(
             "--view",
             "expected a file name that ends in .html (for a page) or .json (for its data only)");
@@ -75,7 +69,7 @@ bool cli_view(const struct cli_page *page, struct view *view, const struct run *
         bytes_clear(&out);
     }
     view_write(view, run, report, &recording);
-    if (ends_in(page->path, ".html")) {
+    if (span_has_suffix(span_text(page->path), ".html")) {
         view_page(bytes_span(&recording), module_of(page, run_scenario(run)->guest, &file),
                   cli_host.pack, &out);
     } else {

@@ -1,3 +1,4 @@
+#include "base/ascii.h"
 #include "base/strings.h"
 #include "sim/scenario/scenario_in.h"
 
@@ -62,16 +63,6 @@ bool scn_parse_time(struct scn_parse *parse, uint64_t *time_us)
     return true;
 }
 
-/* 0..15, or 16 if it is not a digit. */
-static uint32_t hex_digit(uint8_t c)
-{
-    if (c >= '0' && c <= '9') {
-        return (uint32_t)(c - '0');
-    }
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? (uint32_t)(c - 'a') + 10 : 16;
-}
-
 struct span scn_unquote(struct scn_parse *parse, struct span text)
 {
     uint8_t *out = scn_get(parse, text.len + 1);
@@ -89,8 +80,8 @@ struct span scn_unquote(struct scn_parse *parse, struct span text)
         }
         c = text.at[++at];
         if (c == 'x' && at + 2 < text.len) {
-            uint32_t high = hex_digit(text.at[at + 1]);
-            uint32_t low = hex_digit(text.at[at + 2]);
+            uint32_t high = ascii_digit_value(text.at[at + 1]);
+            uint32_t low = ascii_digit_value(text.at[at + 2]);
 
             if (high < 16 && low < 16) {
                 out[len++] = (uint8_t)(high * 16 + low);

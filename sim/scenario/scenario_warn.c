@@ -1,5 +1,7 @@
 #include "sim/scenario/scenario_in.h"
 
+#include "base/ascii.h"
+
 /* warns about valid words that refer to nothing in this file: a role that no process can have, a
  * node that no line creates, a server that does not exist. A condition on them is always or never
  * true, whatever the servers do. The line still runs unchanged. */
@@ -160,15 +162,10 @@ void scn_warn_text(struct scn_parse *parse, const struct scn_token *token,
 
 /* ---- names that another line must create ---- */
 
-static bool is_digit(uint8_t c)
-{
-    return c >= '0' && c <= '9';
-}
-
 /* True if this character can continue a name. */
 static bool is_name_char(uint8_t c)
 {
-    return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
+    return ascii_is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
            c == '-' || c == '.' || c >= 0x80;
 }
 
@@ -194,7 +191,7 @@ static bool counts_up_to(struct span text, struct span name)
         while (at + same < text.len && same < name.len && text.at[at + same] == name.at[same]) {
             same++;
         }
-        if (same >= 2 && same < name.len && is_digit(name.at[same]) &&
+        if (same >= 2 && same < name.len && ascii_is_digit(name.at[same]) &&
             (at + same == text.len || !is_name_char(text.at[at + same]))) {
             return true;
         }

@@ -1,6 +1,7 @@
 #include "sim/support/masks.h"
 
 #include "base/array.h"
+#include "base/ascii.h"
 #include "base/minmax.h"
 #include "base/strings.h"
 
@@ -17,21 +18,6 @@ struct secret {
     uint8_t at[];
 };
 static const struct secret *by_first_byte[256];
-
-static struct span after(struct span text, size_t len)
-{
-    return span_make(text.at + len, text.len - len);
-}
-
-static bool is_digit(uint8_t byte)
-{
-    return byte >= '0' && byte <= '9';
-}
-
-static bool is_letter(uint8_t byte)
-{
-    return (byte | 0x20) >= 'a' && (byte | 0x20) <= 'z';
-}
 
 /* `word` has only lower-case letters. */
 static bool begins_in_any_case(struct span text, const char *word)
@@ -62,10 +48,10 @@ static bool begins_with_port(struct span text)
 {
     size_t len = 0;
 
-    while (len < text.len && is_digit(text.at[len])) {
+    while (len < text.len && ascii_is_digit(text.at[len])) {
         len++;
     }
-    return len > 0 && length_before(after(text, len), "/?#,;") == 0;
+    return len > 0 && length_before(span_after(text, len), "/?#,;") == 0;
 }
 
 /* `rest` follows "://". A password often has a "/" or "@" that should have been escaped, and just
@@ -78,13 +64,13 @@ static struct span find_user_password(struct span rest)
     if (user_len == rest.len || rest.at[user_len] != ':') {
         return (struct span){0};
     }
-    rest = after(rest, user_len + 1);
+    rest = span_after(rest, user_len + 1);
     len = length_before(rest, URL_ENDS "@");
     if (len == rest.len || rest.at[len] != '@' || begins_with_port(rest)) {
         return (struct span){0};
     }
-    for (size_t at = len, end = len + length_before(after(rest, len), URL_ENDS "/?,"); at < end;
-         at++) {
+    for (size_t at = len, end = len + length_before(span_after(rest, len), URL_ENDS "/?,");
+         at < end; at++) {
         len = rest.at[at] == '@' ? at : len;
     }
     return span_make(rest.at, len);
@@ -95,10 +81,10 @@ static struct span find_password_parameter(struct span rest)
 {
     const size_t len = strlen("password");
 
-    if (!begins_in_any_case(rest, "password") || !span_has_prefix(after(rest, len), "=")) {
+    if (!begins_in_any_case(rest, "password") || !span_has_prefix(span_after(rest, len), "=")) {
         return (struct span){0};
     }
-    rest = after(rest, len + 1);
+    rest = span_after(rest, len + 1);
     return span_make(rest.at, length_before(rest, URL_ENDS "&;'"));
 }
 
@@ -108,9 +94,9 @@ static struct span find_url_password(struct span rest)
     struct span password = {0};
 
     if (rest.at[0] == ':' && span_has_prefix(rest, "://")) {
-        password = find_user_password(after(rest, 3));
+        password = find_user_password(span_after(rest, 3));
     } else if (rest.at[0] == '?' || rest.at[0] == '&' || rest.at[0] == ';') {
-        password = find_password_parameter(after(rest, 1));
+        password = find_password_parameter(span_after(rest, 1));
     }
     /* A mask and a placeholder only stand for one. */
     return span_is(password, MASKS_TEXT) || span_has_prefix(password, "{secret:") ? (struct span){0}
@@ -120,7 +106,7 @@ static struct span find_url_password(struct span rest)
 bool masks_url_has_password(struct span text)
 {
     for (size_t at = 0; at < text.len; at++) {
-        if (find_url_password(after(text, at)).len > 0) {
+        if (find_url_password(span_after(text, at)).len > 0) {
             return true;
         }
     }
@@ -165,7 +151,7 @@ static bool add_if_long(struct span value, size_t least)
 static bool add_line(struct span line, size_t least)
 {
     for (size_t at = 0; at < line.len; at++) {
-        if (!add_if_long(find_url_password(after(line, at)), PASSWORD_BYTES)) {
+        if (!add_if_long(find_url_password(span_after(line, at)), PASSWORD_BYTES)) {
             return false;
         }
     }
@@ -186,14 +172,14 @@ bool masks_add(const char *name, struct span value)
         if (!add_line(text_trim(span_make(rest.at, len)), least)) {
             return false;
         }
-        rest = after(rest, MIN(len + 1, rest.len));
+        rest = span_after(rest, MIN(len + 1, rest.len));
     }
     return true;
 }
 
 static bool has_word_byte(struct span text, size_t at)
 {
-    return at < text.len && (is_letter(text.at[at]) || is_digit(text.at[at]));
+    return at < text.len && (ascii_is_letter(text.at[at]) || ascii_is_digit(text.at[at]));
 }
 
 /* Of the longest value at that place, or 0. A short one may be a part of a word by chance. */
@@ -223,7 +209,7 @@ static size_t find_end(struct span text, size_t at, struct span *password)
     size_t end = value_len == 0 ? 0 : at + value_len;
 
     if (password->len == 0 || text.at + at >= password->at + password->len) {
-        *password = find_url_password(after(text, at));
+        *password = find_url_password(span_after(text, at));
     } else if (text.at + at >= password->at) {
         end = MAX(end, (size_t)(password->at - text.at) + password->len);
     }

@@ -4,7 +4,9 @@
  * In their patterns, {NAME} stands for one word, and a blank for any number of blanks. */
 #include "sim/programs/layer/output.h"
 
+#include "base/ascii.h"
 #include "base/hash.h"
+#include "base/strings.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/lines/runner_chain.h"
 #include "sim/world/misuse.h"
@@ -23,16 +25,6 @@ struct output_id {
 
 /* ---- patterns ---- */
 
-static bool is_blank(uint8_t byte)
-{
-    return byte == ' ' || byte == '\t';
-}
-
-static struct span skip(struct span span, size_t count)
-{
-    return span_make(span.at + count, span.len - count);
-}
-
 /* The length of the placeholder at the start of the pattern; 0 if there is none. */
 static size_t placeholder_length(struct span pattern)
 {
@@ -50,8 +42,8 @@ static size_t placeholder_length(struct span pattern)
 
 static struct span skip_blanks(struct span span)
 {
-    while (span.len > 0 && is_blank(span.at[0])) {
-        span = skip(span, 1);
+    while (span.len > 0 && ascii_is_blank(span.at[0])) {
+        span = span_after(span, 1);
     }
     return span;
 }
@@ -60,12 +52,12 @@ static struct span skip_blanks(struct span span)
 static bool take_text(struct span *line, struct span *pattern)
 {
     while (pattern->len > 0 && placeholder_length(*pattern) == 0) {
-        if (line->len > 0 && is_blank(line->at[0]) && is_blank(pattern->at[0])) {
+        if (line->len > 0 && ascii_is_blank(line->at[0]) && ascii_is_blank(pattern->at[0])) {
             *line = skip_blanks(*line);
             *pattern = skip_blanks(*pattern);
         } else if (line->len > 0 && line->at[0] == pattern->at[0]) {
-            *line = skip(*line, 1);
-            *pattern = skip(*pattern, 1);
+            *line = span_after(*line, 1);
+            *pattern = span_after(*pattern, 1);
         } else {
             return false;
         }
@@ -77,10 +69,10 @@ static bool take_text(struct span *line, struct span *pattern)
 static size_t word_length(struct span line, struct span rest)
 {
     for (size_t len = 0; len <= WORD_BYTES; len++) {
-        struct span after = skip(line, len);
+        struct span after = span_after(line, len);
         struct span text = rest;
 
-        if (after.len == 0 || is_blank(after.at[0]) ||
+        if (after.len == 0 || ascii_is_blank(after.at[0]) ||
             (len > 0 && rest.len > 0 && take_text(&after, &text))) {
             return len;
         }
@@ -97,14 +89,14 @@ static bool match_at(struct span line, struct span pattern, struct output_match 
         if (pattern.len == 0) {
             return true;
         }
-        pattern = skip(pattern, name.len);
+        pattern = span_after(pattern, name.len);
         word = span_make(line.at, word_length(line, pattern));
         if (word.len == 0) {
             return false;
         }
         match->key = span_is(name, "{id}") || span_is(name, "{key}") ? word : match->key;
         match->value = span_is(name, "{value}") ? word : match->value;
-        line = skip(line, word.len);
+        line = span_after(line, word.len);
     }
     return false;
 }
@@ -114,14 +106,14 @@ bool output_match(struct span line, struct span pattern, struct output_match *ma
     bool anchored = pattern.len > 0 && pattern.at[0] == '^';
     bool at_words;
 
-    pattern = anchored ? skip(pattern, 1) : pattern;
+    pattern = anchored ? span_after(pattern, 1) : pattern;
     at_words = placeholder_length(pattern) > 0;
     for (size_t at = 0; at < line.len && (at == 0 || !anchored); at++) {
-        bool after_blank = at == 0 || is_blank(line.at[at - 1]);
+        bool after_blank = at == 0 || ascii_is_blank(line.at[at - 1]);
 
         *match = (struct output_match){0};
-        if ((after_blank ? at == 0 || !is_blank(line.at[at]) : !at_words) &&
-            match_at(skip(line, at), pattern, match)) {
+        if ((after_blank ? at == 0 || !ascii_is_blank(line.at[at]) : !at_words) &&
+            match_at(span_after(line, at), pattern, match)) {
             return true;
         }
     }

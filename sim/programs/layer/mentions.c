@@ -1,5 +1,6 @@
 #include "sim/programs/layer/mentions.h"
 
+#include "base/ascii.h"
 #include "sim/programs/symptoms.h"
 
 #include <ctype.h>
@@ -7,11 +8,6 @@
 #define RARE_LINES_MAX 16u
 #define LAST_LINES     3u /* of a test command: they may continue its error */
 #define ID_BYTES_LEAST 5u
-
-static bool is_digit_at(struct span line, size_t at)
-{
-    return at < line.len && isdigit(line.at[at]) != 0;
-}
 
 static bool is_alnum_at(struct span line, size_t at)
 {
@@ -26,9 +22,10 @@ static bool is_one_of(struct span line, size_t at, const char *bytes)
 /* Is the word a part of a time, a date, an address or a fraction? */
 static bool is_in_number(struct span line, size_t from, size_t to)
 {
-    return (is_digit_at(line, from) && is_one_of(line, from - 1, ".:/") &&
-            is_digit_at(line, from - 2)) ||
-           (is_digit_at(line, from) && is_one_of(line, to, ".:/") && is_digit_at(line, to + 1));
+    return (ascii_is_digit_at(line, from) && is_one_of(line, from - 1, ".:/") &&
+            ascii_is_digit_at(line, from - 2)) ||
+           (ascii_is_digit_at(line, from) && is_one_of(line, to, ".:/") &&
+            ascii_is_digit_at(line, to + 1));
 }
 
 /* ---- the words of the finding ---- */
@@ -40,7 +37,7 @@ static bool may_be_id(struct span line, size_t from, size_t to)
     size_t joints = 0;
 
     for (size_t at = from; at < to; at++) {
-        digits += is_digit_at(line, at) ? 1 : 0;
+        digits += ascii_is_digit_at(line, at) ? 1 : 0;
         joints += is_alnum_at(line, at) ? 0 : 1;
     }
     if (is_in_number(line, from, to) || (digits == 8 && joints == 2 && to - from == 10) ||
@@ -170,7 +167,7 @@ bool mention_is_id(const struct mention *mention)
     size_t digits = 0;
 
     for (size_t at = 0; at < mention->word.len; at++) {
-        digits += is_digit_at(mention->word, at) ? 1 : 0;
+        digits += ascii_is_digit_at(mention->word, at) ? 1 : 0;
     }
     return digits > 0 && mention->word.len >= ID_BYTES_LEAST;
 }

@@ -2,6 +2,7 @@
 #include "sim/programs/layer/output.h"
 
 #include "base/array.h"
+#include "base/ascii.h"
 #include "sim/layers/layers.h"
 #include "sim/programs/layer/decisions.h"
 #include "sim/programs/layer/exits.h"
@@ -28,19 +29,14 @@
 
 /* ---- the log ---- */
 
-static bool is_digit(uint8_t byte)
-{
-    return byte >= '0' && byte <= '9';
-}
-
 /* Do the lines differ only in their numbers? */
 static bool is_alike(struct span one, struct span other)
 {
     for (size_t i = 0, k = 0;; i++, k++) {
-        while (i < one.len && is_digit(one.at[i])) {
+        while (i < one.len && ascii_is_digit(one.at[i])) {
             i++;
         }
-        while (k < other.len && is_digit(other.at[k])) {
+        while (k < other.len && ascii_is_digit(other.at[k])) {
             k++;
         }
         if (i == one.len || k == other.len || one.at[i] != other.at[k]) {
@@ -482,10 +478,10 @@ static size_t fraction_read(struct span rest, size_t len, struct output_number *
 {
     int64_t weight = rest.at[0] == '-' ? -FRACTION_ONE : FRACTION_ONE;
 
-    if (len + 1 >= rest.len || rest.at[len] != '.' || !is_digit(rest.at[len + 1])) {
+    if (len + 1 >= rest.len || rest.at[len] != '.' || !ascii_is_digit(rest.at[len + 1])) {
         return len;
     }
-    for (len++; len < rest.len && is_digit(rest.at[len]); len++) {
+    for (len++; len < rest.len && ascii_is_digit(rest.at[len]); len++) {
         weight /= 10;
         number->fraction += weight * (rest.at[len] - '0');
     }
@@ -509,7 +505,7 @@ bool output_read_number(struct span rest, struct output_number *number)
         }
         return len > 1;
     }
-    while (len < rest.len && is_digit(rest.at[len])) {
+    while (len < rest.len && ascii_is_digit(rest.at[len])) {
         len++;
     }
     if (rest.len == 0 || text_parse_i64(span_make(rest.at, len), &number->whole) != ERR_OK) {
@@ -533,7 +529,7 @@ static bool number_goes_on(const struct output_number *number, struct span line)
         word++;
     }
     return word > at ? word == end || isalpha(*word) == 0
-                     : (*at == ',' || *at == ':') && at + 1 < end && is_digit(at[1]);
+                     : (*at == ',' || *at == ':') && at + 1 < end && ascii_is_digit(at[1]);
 }
 
 int output_compare_numbers(const struct output_number *one, const struct output_number *other)

@@ -1,5 +1,6 @@
 #include "sim/search/guided/estimate.h"
 
+#include "base/ascii.h"
 #include "base/ensure.h"
 #include "base/hash.h"
 #include "base/minmax.h"
@@ -16,11 +17,6 @@ int64_t estimate_log(uint64_t number)
     return (int64_t)(62 - zeros) * ESTIMATE_TWICE + (int64_t)(number << zeros >> 47);
 }
 
-static bool is_digit_at(struct span text, size_t at)
-{
-    return at < text.len && text.at[at] >= '0' && text.at[at] <= '9';
-}
-
 /* Of a number with several digits, only the length counts: `bytes=1000` and `bytes=2000` are one
  * word, but `voters=3` and `voters=5` are two. There is at least one word, which may be empty. */
 static void split(struct span text, struct estimate_sample *sample)
@@ -33,8 +29,9 @@ static void split(struct span text, struct estimate_sample *sample)
         uint32_t word = (hash >> 16) % ESTIMATE_WEIGHTS;
 
         if (i < text.len && text.at[i] > ' ') {
-            bool in_number = is_digit_at(text, i) &&
-                             (is_digit_at(text, i + 1) || (i > 0 && is_digit_at(text, i - 1)));
+            bool in_number =
+                ascii_is_digit_at(text, i) &&
+                (ascii_is_digit_at(text, i + 1) || (i > 0 && ascii_is_digit_at(text, i - 1)));
 
             hash = (hash ^ (in_number ? '0' : text.at[i])) * 0x9e3779b1u + 1;
             continue;

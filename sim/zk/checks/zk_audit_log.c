@@ -84,11 +84,6 @@ static bool is_deletion_line(struct span line)
            take_field(&line, "znode").len > 1 && span_is(line, "result=success");
 }
 
-static bool ends_with(struct span text, struct span end)
-{
-    return text.len >= end.len && span_equal(span_make(text.at + text.len - end.len, end.len), end);
-}
-
 static void on_audit(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     struct span line = effect->bytes;
@@ -102,7 +97,7 @@ static void on_audit(struct zk_run *zk, uint32_t process, const struct effect *e
     } else if (id.at == NULL
                    ? !is_command_line(line, failed)
                    : !span_is(take_until(&id, 'x'), "0") || text_parse_hex(id, &number) != ERR_OK ||
-                         failed != ends_with(line, span_text("\tresult=failure"))) {
+                         failed != span_ends_with(line, span_text("\tresult=failure"))) {
         report(zk, process, " writes a malformed audit line: ", effect->bytes);
     } else if (id.at != NULL) {
         session = zk_session_find(zk, (int64_t)number);
@@ -147,7 +142,8 @@ static bool names_client(const struct zk_run *zk, const struct zk_ask *op, struc
     const struct span users = take_field(line, "user");
     const struct span ip = take_field(line, "ip");
     const char *host = sim_name(zk->run->sim, zk->clients[op->client].process);
-    bool named = ip.len > 0 && ends_with(users, ip) && (zk->access.addresses || span_is(ip, host));
+    bool named =
+        ip.len > 0 && span_ends_with(users, ip) && (zk->access.addresses || span_is(ip, host));
 
     for (uint32_t i = 0; i < zk->access.user_count; i++) {
         struct span id = zk->access.names[i];

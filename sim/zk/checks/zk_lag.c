@@ -6,6 +6,7 @@
  * - A lag file is corrupt only after a fault that corrupts files.
  *
  * The check `packet-order` judges what comes out of the queues. */
+#include "base/strings.h"
 #include "protocol/config/budget.h"
 #include "protocol/server/server_state.h"
 #include "protocol/zab/zab_peer.h"
@@ -117,13 +118,6 @@ static void lag_check(struct zk_run *zk, uint32_t process)
 
 /* ---- events ---- */
 
-static bool lag_ends_with(struct span why, enum err err)
-{
-    struct span end = span_text(err_text(err));
-
-    return why.len >= end.len && span_equal(span_make(why.at + why.len - end.len, end.len), end);
-}
-
 static void lag_on_dropped(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     struct span why = effect->bytes;
@@ -133,9 +127,9 @@ static void lag_on_dropped(struct zk_run *zk, uint32_t process, const struct eff
         zk_probe_milestone(zk, ZK_MILESTONE_LAG_FILE_LIMIT);
     } else if (reason == REASON_SNAP_OUTDATED) {
         zk_probe_milestone(zk, ZK_MILESTONE_SNAP_OUTDATED);
-    } else if (reason == REASON_LAG_FILE_FAILED && lag_ends_with(why, ERR_NO_SPACE)) {
+    } else if (reason == REASON_LAG_FILE_FAILED && span_has_suffix(why, err_text(ERR_NO_SPACE))) {
         zk_probe_milestone(zk, ZK_MILESTONE_LAG_FILE_FULL);
-    } else if (reason == REASON_LAG_FILE_FAILED && !lag_ends_with(why, ERR_IO) &&
+    } else if (reason == REASON_LAG_FILE_FAILED && !span_has_suffix(why, err_text(ERR_IO)) &&
                !zk->servers[process].may_lose) {
         lag_fail(zk, process, " disconnects a learner, although no file was corrupted: ", why);
     }

@@ -5,6 +5,7 @@
  * server that lags at the end. Also a holder whose session has ended outside the conditions of
  * leases. */
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "protocol/recipes/recipe_ask.h"
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
@@ -30,11 +31,6 @@ static bool is_turn(int32_t op)
     return op == RECIPE_OP_LOCK || op == RECIPE_OP_LOCK_SHARED || op == RECIPE_OP_ELECT;
 }
 
-static bool begins_with(struct span path, struct span top)
-{
-    return path.len >= top.len && memcmp(path.at, top.at, top.len) == 0;
-}
-
 /* Does the operation, or a part of a multi, name `path` or a node below it? */
 static bool names_path(const struct zk_ask *op, struct span path)
 {
@@ -42,11 +38,11 @@ static bool names_path(const struct zk_ask *op, struct span path)
     struct wire_request part;
 
     while (op->op == OP_MULTI && wire_multi_next(&cursor, &part)) {
-        if (begins_with(part.path, path)) {
+        if (span_begins_with(part.path, path)) {
             return true;
         }
     }
-    return op->op != OP_MULTI && begins_with(op->path, path);
+    return op->op != OP_MULTI && span_begins_with(op->path, path);
 }
 
 /* Has a scenario line written to the path directly? Then the recipe guarantees nothing. */
@@ -246,7 +242,7 @@ static bool is_created_again(const struct zk_run *zk, const struct zk_ask *membe
         if (!op->inner || op->op != OP_CREATE || op->client != member->client ||
             (!is_open_fate(op) && (op->code != ZK_OK || op->zxid > zxid)) ||
             op->path.len != member->path.len + 1 + member->element.len ||
-            !begins_with(op->path, member->path) ||
+            !span_begins_with(op->path, member->path) ||
             !span_equal(span_make(op->path.at + member->path.len + 1, member->element.len),
                         member->element)) {
             continue;
