@@ -1,25 +1,12 @@
 #include "base/encoding.h"
 
-#include "base/text.h"
+#include "base/utf8.h"
 
 void encoding_put(struct bytes *out, uint32_t code)
 {
-    if (code < 0x80) {
-        bytes_u8(out, (uint8_t)code);
-        return;
-    }
-    if (code < 0x800) {
-        bytes_u8(out, (uint8_t)(0xc0 | (code >> 6)));
-    } else {
-        if (code < 0x10000) {
-            bytes_u8(out, (uint8_t)(0xe0 | (code >> 12)));
-        } else {
-            bytes_u8(out, (uint8_t)(0xf0 | (code >> 18)));
-            bytes_u8(out, (uint8_t)(0x80 | ((code >> 12) & 0x3f)));
-        }
-        bytes_u8(out, (uint8_t)(0x80 | ((code >> 6) & 0x3f)));
-    }
-    bytes_u8(out, (uint8_t)(0x80 | (code & 0x3f)));
+    uint8_t encoded[UTF8_BYTES_MAX];
+
+    bytes_raw(out, encoded, utf8_encode(code, encoded));
 }
 
 /* Convert UTF-16, which is big-endian if `big`. */
@@ -47,20 +34,6 @@ static enum err encoding_wide(struct span text, bool big, struct bytes *out)
     return high == 0 ? ERR_OK : ERR_FORMAT;
 }
 
-static bool encoding_is_utf8(struct span text)
-{
-    while (text.len > 0) {
-        const bool ascii = text.len >= 8 && (peek_u64(text.at) & 0x8080808080808080ull) == 0;
-        size_t size = ascii ? 8 : text_utf8_size(text);
-
-        if (size == 0) {
-            return false;
-        }
-        text = span_make(text.at + size, text.len - size);
-    }
-    return true;
-}
-
 enum err encoding_plain(struct span *text, struct bytes *buffer)
 {
     struct span rest = *text;
@@ -82,7 +55,7 @@ enum err encoding_plain(struct span *text, struct bytes *buffer)
         if (rest.len > 0 && memchr(rest.at, 0, rest.len) != NULL) {
             return ERR_FORMAT;
         }
-        if (encoding_is_utf8(rest)) {
+        if (utf8_is_valid(rest)) {
             *text = rest;
             return ERR_OK;
         }

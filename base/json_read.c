@@ -1,6 +1,8 @@
 /* json_read.c - the reader of json.h. */
 #include "base/json.h"
 
+#include "base/encoding.h"
+
 #ifdef __SSE2__
 #include <emmintrin.h>
 #endif
@@ -356,20 +358,6 @@ bool json_number(const struct json_value *value, int64_t *number)
            (short_number(text, number) || text_parse_i64(text, number) == ERR_OK);
 }
 
-static void put_utf8(struct bytes *out, uint32_t code)
-{
-    if (code < 0x80) {
-        bytes_u8(out, (uint8_t)code);
-    } else if (code < 0x800) {
-        bytes_u8(out, (uint8_t)(0xc0 | code >> 6));
-        bytes_u8(out, (uint8_t)(0x80 | (code & 0x3f)));
-    } else {
-        bytes_u8(out, (uint8_t)(0xe0 | code >> 12));
-        bytes_u8(out, (uint8_t)(0x80 | (code >> 6 & 0x3f)));
-        bytes_u8(out, (uint8_t)(0x80 | (code & 0x3f)));
-    }
-}
-
 bool json_unescape(struct span text, struct bytes *out)
 {
     static const char letters[] = "\"\\/bfnrt";
@@ -391,7 +379,7 @@ bool json_unescape(struct span text, struct bytes *out)
                 text_parse_hex(span_make(text.at + at + 1, 4), &code) != ERR_OK) {
                 return false;
             }
-            put_utf8(out, (uint32_t)code);
+            encoding_put(out, (uint32_t)code);
             at += 4;
             continue;
         }

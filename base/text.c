@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/ensure.h"
 #include "base/minmax.h"
+#include "base/utf8.h"
 
 /* Digits of UINT64_MAX. */
 #define TEXT_DIGITS_MAX 20u
@@ -206,26 +207,7 @@ struct span text_trim(struct span span)
 
 size_t text_utf8_size(struct span text)
 {
-    static const struct {
-        uint8_t mask, lead;
-        uint32_t least;
-    } forms[] = {{0x80, 0x00, 0}, {0xe0, 0xc0, 0x80}, {0xf0, 0xe0, 0x800}, {0xf8, 0xf0, 0x10000}};
+    uint32_t code;
 
-    for (size_t size = 1; size <= 4 && size <= text.len; size++) {
-        uint32_t code = text.at[0] & (uint8_t)~forms[size - 1].mask;
-
-        if ((text.at[0] & forms[size - 1].mask) != forms[size - 1].lead) {
-            continue;
-        }
-        for (size_t i = 1; i < size; i++) {
-            if ((text.at[i] & 0xc0) != 0x80) {
-                return 0;
-            }
-            code = code << 6 | (text.at[i] & 0x3f);
-        }
-        return code < forms[size - 1].least || code > 0x10ffff || (code >= 0xd800 && code < 0xe000)
-                   ? 0
-                   : size;
-    }
-    return 0;
+    return utf8_decode(text, &code);
 }

@@ -3,6 +3,7 @@
 #include "base/codec/sums.h"
 #include "base/minmax.h"
 #include "base/text.h"
+#include "base/utf8.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -73,7 +74,7 @@ void print_data(FILE *out, struct txn_data data, size_t max)
         fputs("null", out);
         return;
     }
-    while (shown < data.span.len && shown > 0 && (data.span.at[shown] & 0xc0) == 0x80) {
+    while (shown < data.span.len && shown > 0 && utf8_continues(data.span.at[shown])) {
         shown--; /* do not cut within a character */
     }
     fputc('"', out);

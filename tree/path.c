@@ -1,6 +1,7 @@
 #include "tree/path.h"
 
 #include "base/ensure.h"
+#include "base/utf8.h"
 
 /* Length in bytes of the character at the start of `rest` if it is allowed in a path, else 0.
  *
@@ -8,29 +9,18 @@
  * U+FFFF is two surrogates. Both are forbidden, so every four-byte sequence is rejected. */
 static size_t path_char(struct span rest)
 {
-    uint8_t first = rest.at[0];
-    uint32_t code;
+    const uint8_t first = rest.at[0];
+    uint32_t code = 0;
+    size_t size;
 
     if (first < 0x80) {
         return first >= 0x20 && first != 0x7f ? 1 : 0;
     }
-    if (first >= 0xc2 && first <= 0xdf) {
-        if (rest.len < 2 || (rest.at[1] & 0xc0) != 0x80) {
-            return 0;
-        }
-        code = ((uint32_t)(first & 0x1f) << 6) | (rest.at[1] & 0x3fu);
-        return code > 0x9f ? 2 : 0;
-    }
-    if ((first & 0xf0) != 0xe0 || rest.len < 3 || (rest.at[1] & 0xc0) != 0x80 ||
-        (rest.at[2] & 0xc0) != 0x80) {
+    size = utf8_decode(rest, &code);
+    if (code <= 0x9f || (code >= 0xd800 && code <= 0xf8ff) || code >= 0xfff0) {
         return 0;
     }
-    code = ((uint32_t)(first & 0x0f) << 12) | ((uint32_t)(rest.at[1] & 0x3f) << 6) |
-           (rest.at[2] & 0x3fu);
-    if (code < 0x800 || (code >= 0xd800 && code <= 0xf8ff) || code >= 0xfff0) {
-        return 0;
-    }
-    return 3;
+    return size;
 }
 
 /* Validate the component in [start, end). */

@@ -1,6 +1,7 @@
 #include "cli/server/spelling.h"
 
 #include "base/text.h"
+#include "base/utf8.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -93,8 +94,11 @@ static bool complain_inner(const char *path, char *why, size_t capacity)
 
 static void put_letter(struct text *out, struct span letter, enum spelling spelling)
 {
-    if (spelling == AS_ONE_BYTE && letter.at[0] <= 0xc3) { /* up to U+00FF */
-        text_char(out, (char)(letter.at[0] << 6 | (letter.at[1] & 0x3f)));
+    uint8_t encoded[UTF8_BYTES_MAX];
+    uint32_t code;
+
+    if (spelling == AS_ONE_BYTE && utf8_decode(letter, &code) > 0 && code <= UINT8_MAX) {
+        text_char(out, (char)code);
         return;
     }
     if (spelling == AS_ONE_MARK || spelling == AS_ONE_BYTE) {
@@ -103,8 +107,7 @@ static void put_letter(struct text *out, struct span letter, enum spelling spell
     }
     for (size_t i = 0; i < letter.len; i++) {
         if (spelling == AS_LETTERS) {
-            text_char(out, (char)(0xc0 | letter.at[i] >> 6));
-            text_char(out, (char)(0x80 | (letter.at[i] & 0x3f)));
+            text_span(out, span_make(encoded, utf8_encode(letter.at[i], encoded)));
         } else {
             text_char(out, '?');
         }

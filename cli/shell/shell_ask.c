@@ -1,6 +1,7 @@
 #include "cli/shell/shell.h"
 
 #include "base/strings.h"
+#include "base/utf8.h"
 #include "tree/path.h"
 
 #include <stdlib.h>
@@ -121,28 +122,13 @@ bool shell_number(const char *label, const char *text, int64_t least, int64_t mo
 
 /* ---- paths ---- */
 
-/* The next character, and its length in UTF-16; invalid UTF-8 becomes U+FFFD. */
-static uint32_t path_take(const char **at, uint32_t *units)
+/* The next character; invalid UTF-8 becomes U+FFFD, which no path may contain. */
+static uint32_t path_take(const char **at)
 {
-    const uint8_t *byte = (const uint8_t *)*at;
-    uint32_t length = byte[0] < 0x80 ? 1 : byte[0] < 0xe0 ? 2 : byte[0] < 0xf0 ? 3 : 4;
-    uint32_t value = length == 1 ? byte[0] : byte[0] & (0xffu >> (length + 1));
+    uint32_t code = 0xfffd;
 
-    *units = 1;
-    if (byte[0] >= 0x80 && (byte[0] < 0xc2 || byte[0] > 0xf4)) {
-        (*at)++;
-        return 0xfffd;
-    }
-    for (uint32_t i = 1; i < length; i++) {
-        if ((byte[i] & 0xc0) != 0x80) {
-            *at += i;
-            return 0xfffd;
-        }
-        value = value << 6 | (byte[i] & 0x3fu);
-    }
-    *at += length;
-    *units = value > 0xffff ? 2 : 1;
-    return value;
+    *at += utf8_decode(span_make(*at, strnlen(*at, UTF8_BYTES_MAX)), &code);
+    return code;
 }
 
 static const char *path_reason(const char *path, uint32_t *index)
@@ -153,8 +139,7 @@ static const char *path_reason(const char *path, uint32_t *index)
     *index = 1;
     while (*at != '\0') {
         const char *here = at;
-        uint32_t units;
-        uint32_t c = path_take(&at, &units);
+        uint32_t c = path_take(&at);
         bool ends = *at == '\0' || *at == '/';
 
         if (c == '/') {
@@ -168,7 +153,7 @@ static const char *path_reason(const char *path, uint32_t *index)
                    (c >= 0xfff0)) {
             return "invalid character";
         }
-        *index += units;
+        (*index)++;
     }
     return NULL;
 }

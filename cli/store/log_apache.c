@@ -1,29 +1,12 @@
 #include "cli/store/log_apache.h"
 
 #include "base/text.h"
+#include "base/utf8.h"
 #include "cli/print.h"
 
 #include <inttypes.h>
 #include <time.h>
 #include <unistd.h>
-
-/* Java replaces the longest prefix of a valid sequence with a single U+FFFD. It treats an encoded
- * surrogate (ED A0 80) as one sequence too. Source: java.lang.String.decodeUTF8_UTF16. */
-static size_t apache_invalid_size(struct span rest)
-{
-    uint8_t lead = rest.at[0];
-    size_t most = lead >= 0xe0 && lead <= 0xf4 ? 3 : 1;
-    uint8_t low = lead == 0xe0 ? 0xa0 : lead == 0xf0 ? 0x90 : 0x80;
-    uint8_t high = lead == 0xf4 ? 0x8f : 0xbf;
-    size_t size = 1;
-
-    while (size < most && size < rest.len && rest.at[size] >= low && rest.at[size] <= high) {
-        low = 0x80;
-        high = 0xbf;
-        size++;
-    }
-    return size;
-}
 
 /* Bytes as Java prints them after decoding them as UTF-8. */
 static void apache_text(struct span text, bool terminal)
@@ -40,7 +23,7 @@ static void apache_text(struct span text, bool terminal)
             fwrite(rest.at, 1, size, stdout);
         } else {
             fputs("\xef\xbf\xbd", stdout);
-            size = apache_invalid_size(rest);
+            size = utf8_malformed_size(rest);
         }
     }
 }

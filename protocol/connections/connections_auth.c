@@ -1,6 +1,7 @@
 /* connections_auth.c - the identities of a client, and the checks that depend on them. */
 #include "base/codec/sums.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "protocol/connections/connections_internal.h"
 #include "protocol/wire/wire_quorum.h"
 #include "tree/path.h"
@@ -114,24 +115,6 @@ void conn_auth_drop(struct connections *connections, struct connection *connecti
     bytes_drop(&connection->auth.encoded);
 }
 
-/* The length of the malformed character at the start of `text`, as Java determines it: the bytes
- * that could begin a character, and at least one. */
-static size_t broken_size(struct span text)
-{
-    uint8_t first = text.at[0];
-    uint8_t least = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-    uint8_t most = first == 0xf4 ? 0x8f : 0xbf;
-    size_t want = first < 0xc2 || first > 0xf4 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-    size_t size = 1;
-
-    while (size < want && size < text.len && text.at[size] >= least && text.at[size] <= most) {
-        least = 0x80;
-        most = 0xbf;
-        size++;
-    }
-    return size;
-}
-
 /* Convert bytes to text as Java does: each broken character becomes U+FFFD. The digests in ACLs
  * that Apache's servers have stored were computed from that. */
 static void put_java_text(struct bytes *out, struct span text)
@@ -142,7 +125,7 @@ static void put_java_text(struct bytes *out, struct span text)
         if (size > 0) {
             bytes_raw(out, text.at, size);
         } else {
-            size = broken_size(text);
+            size = utf8_malformed_size(text);
             bytes_raw(out, "\xef\xbf\xbd", 3);
         }
         text = span_make(text.at + size, text.len - size);

@@ -3,7 +3,9 @@
 #include "protocol/sasl/sasl_digest.h"
 
 #include "base/codec/md5.h"
+#include "base/strings.h"
 #include "base/text.h"
+#include "base/utf8.h"
 
 #define DIGEST_CHALLENGE_MAX 2048u
 #define DIGEST_RESPONSE_MAX  4096u
@@ -35,11 +37,11 @@ static void digest_hex(struct md5 *md5, char out[SASL_HEX_LEN])
 
 static bool digest_fits_latin1(struct span text)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.at[i] < 0x80) {
-            continue;
-        }
-        if ((text.at[i] & 0xfe) != 0xc2 || i + 1 == text.len || (text.at[++i] & 0xc0) != 0x80) {
+    uint32_t code;
+
+    for (size_t size; text.len > 0; text = span_after(text, size)) {
+        size = utf8_decode(text, &code);
+        if (size == 0 || code > UINT8_MAX) {
             return false;
         }
     }
@@ -49,15 +51,13 @@ static bool digest_fits_latin1(struct span text)
 /* A UTF-8 text is hashed as ISO-8859-1 if that can represent it. */
 static void digest_add_text(struct md5 *md5, struct span text)
 {
-    bool convert = digest_fits_latin1(text);
+    const bool convert = digest_fits_latin1(text);
 
-    for (size_t i = 0; i < text.len; i++) {
-        uint8_t c = text.at[i];
+    while (text.len > 0) {
+        uint32_t code = text.at[0];
 
-        if (convert && c >= 0x80) {
-            c = (uint8_t)((c & 3) << 6 | (text.at[++i] & 0x3f));
-        }
-        md5_byte(md5, c);
+        text = span_after(text, convert ? utf8_decode(text, &code) : 1);
+        md5_byte(md5, (uint8_t)code);
     }
 }
 

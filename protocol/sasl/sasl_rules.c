@@ -3,6 +3,7 @@
 #include "base/ascii.h"
 #include "base/minmax.h"
 #include "base/strings.h"
+#include "base/utf8.h"
 #include "protocol/sasl/pattern.h"
 #include "protocol/sasl/sasl.h"
 
@@ -144,20 +145,9 @@ static enum err parse_rule(struct mem *mem, struct span *rest, struct rule *rule
     return rule->substitutes ? parse_substitution(mem, rest, rule, why) : err;
 }
 
-static bool is_utf8(struct span text)
-{
-    for (size_t at = 0, size; at < text.len; at += size) {
-        size = text_utf8_size(span_make(text.at + at, text.len - at));
-        if (size == 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static enum err parse_rules(struct sasl_rules *rules, struct span rest, struct text *why)
 {
-    if (!is_utf8(rest)) {
+    if (!utf8_is_valid(rest)) {
         text_str(why, "the rules are not valid UTF-8");
         return ERR_FORMAT;
     }
@@ -218,7 +208,7 @@ void sasl_rules_drop(struct sasl_rules *rules)
  * backslash escapes a separator in a principal, so the components would be split wrongly. */
 static bool is_plain(struct span text)
 {
-    if (text.len > RULES_TEXT_MAX || !is_utf8(text)) {
+    if (text.len > RULES_TEXT_MAX || !utf8_is_valid(text)) {
         return false;
     }
     for (uint32_t at = 0; at < text.len;) {

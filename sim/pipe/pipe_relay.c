@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* pipe2, close_range */
 #include "sim/pipe/pipe_relay.h"
 
+#include "base/utf8.h"
 #include "sim/support/excerpt.h"
 
 #include <errno.h>
@@ -17,10 +18,10 @@
 /* The length without a last character of which the next read may bring the rest. */
 static size_t whole_length(struct span bytes)
 {
-    for (size_t back = 1; back < 4 && back <= bytes.len; back++) {
+    for (size_t back = 1; back < UTF8_BYTES_MAX && back <= bytes.len; back++) {
         const struct span end = span_make(bytes.at + bytes.len - back, back);
 
-        if (end.at[0] >= 0xc0) {
+        if (end.at[0] >= 0x80 && !utf8_continues(end.at[0])) {
             return text_utf8_size(end) == 0 ? bytes.len - back : bytes.len;
         }
     }

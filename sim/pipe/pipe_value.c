@@ -1,6 +1,8 @@
 /* pipe_value.c - the reader of pipe_value.h. */
 #include "sim/pipe/pipe_in.h"
 
+#include "base/utf8.h"
+
 /* ---- lists and objects ---- */
 
 static bool fail(struct pipe_reader *reader, const char *wrong)
@@ -145,19 +147,6 @@ static uint8_t *get_room(size_t size)
     return buffer;
 }
 
-static size_t put_code(uint8_t *to, uint32_t code)
-{
-    static const uint8_t leads[] = {0, 0x00, 0xc0, 0xe0, 0xf0};
-    size_t size = code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
-
-    for (size_t i = size - 1; i > 0; i--) {
-        to[i] = (uint8_t)(0x80 | (code & 0x3f));
-        code >>= 6;
-    }
-    to[0] = (uint8_t)(leads[size] | code);
-    return size;
-}
-
 /* The value of \uXXXX at offset `at`, or UINT32_MAX. */
 static inline uint32_t unit_at(struct span text, size_t at)
 {
@@ -237,7 +226,7 @@ static bool convert_text(struct span from, bool escaped, struct span *text)
                 continue;
             }
         }
-        len += put_code(to + len, code);
+        len += utf8_encode(code, to + len);
         at += size == 0 ? 1 : size;
     }
     *text = span_make(to, len);

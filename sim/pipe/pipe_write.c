@@ -1,6 +1,7 @@
 /* pipe_write.c - the writer of pipe_value.h. */
 #include "sim/pipe/pipe_value.h"
 
+#include "base/encoding.h"
 #include "base/ensure.h"
 
 /* ---- binary ---- */
@@ -53,19 +54,13 @@ static inline bool is_ascii(struct span text)
     return true;
 }
 
-static void put_latin1(struct bytes *out, uint8_t byte)
-{
-    bytes_u8(out, (uint8_t)(0xc0 | byte >> 6));
-    bytes_u8(out, (uint8_t)(0x80 | (byte & 0x3f)));
-}
-
 static void put_utf8(struct bytes *out, struct span text)
 {
     for (size_t at = 0; at < text.len;) {
         size_t size = text_utf8_size(span_make(text.at + at, text.len - at));
 
         if (size == 0) {
-            put_latin1(out, text.at[at]);
+            encoding_put(out, text.at[at]);
         } else {
             bytes_raw(out, text.at + at, size);
         }
@@ -82,7 +77,7 @@ static void put_byte(struct bytes *out, uint8_t byte)
 
         bytes_raw(out, escape, sizeof(escape));
     } else if (byte >= 0x80) {
-        put_latin1(out, byte);
+        encoding_put(out, byte);
     } else {
         if (byte == '"' || byte == '\\') {
             bytes_u8(out, '\\');

@@ -2,6 +2,7 @@
 
 #include "base/array.h"
 #include "base/minmax.h"
+#include "base/utf8.h"
 #include "sim/support/masks.h"
 
 #define SCANNED_BYTES 8192u /* beyond those shown, for a secret that begins among them */
@@ -111,7 +112,7 @@ void excerpt_end_at_word(struct text *text)
         end--;
     }
     if (end == 0) {
-        for (end = most; end > 0 && ((uint8_t)text->at[end] & 0xc0) == 0x80;) {
+        for (end = most; end > 0 && utf8_continues((uint8_t)text->at[end]);) {
             end--;
         }
     }

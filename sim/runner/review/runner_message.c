@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "base/json.h"
+#include "base/utf8.h"
 #include "sim/runner/runner_match.h"
 #include "sim/runner/runner_role.h"
 #include "sim/support/excerpt.h"
@@ -283,7 +284,7 @@ static void put_excerpt(const char *value, const char *other, char *buffer, size
     text_init(&text, buffer, size);
     if ((strlen(value) >= size || strlen(other) >= size) && same > 2 * (size_t)CONTEXT_BYTES) {
         text_str(&text, "...");
-        for (value += same - CONTEXT_BYTES; ((uint8_t)*value & 0xc0) == 0x80;) {
+        for (value += same - CONTEXT_BYTES; utf8_continues((uint8_t)*value);) {
             value++;
         }
     }
