@@ -5,6 +5,8 @@
 #include "base/minmax.h"
 #include "base/utf8.h"
 
+#include <stdckdint.h>
+
 /* Digits of UINT64_MAX. */
 #define TEXT_DIGITS_MAX 20u
 
@@ -140,8 +142,7 @@ static enum err text_parse(struct span span, uint32_t base, uint64_t *value)
         if (digit >= base) {
             return ERR_FORMAT;
         }
-        over = over || __builtin_mul_overflow(sum, base, &sum) ||
-               __builtin_add_overflow(sum, digit, &sum);
+        over = over || ckd_mul(&sum, sum, base) || ckd_add(&sum, sum, digit);
     }
     if (over) {
         return ERR_RANGE;

@@ -5,6 +5,8 @@
  * a node with the sum as decimal text, like kazoo's Counter. */
 #include "protocol/recipes/recipe.h"
 
+#include <stdckdint.h>
+
 #define QUEUE_ENTRIES "entries"
 #define QUEUE_TAKEN   "taken"
 #define QUEUE_PREFIX  "entry-100-"
@@ -320,7 +322,7 @@ static void count_was_read(struct recipe *recipe, const struct client_answer *an
     } else if (answer->code != ZK_OK) {
         recipe_fail(recipe, answer->code);
     } else if ((data.len > 0 && text_parse_i64(data, &sum) != ERR_OK) ||
-               __builtin_add_overflow(sum, recipe->number, &recipe->fence)) {
+               ckd_add(&recipe->fence, sum, recipe->number)) {
         recipe_fail(recipe, ZK_BADARGUMENTS); /* no counter, or beyond 64 bits */
     } else if (recipe->number == 0) {
         count_finish(recipe);

@@ -5,6 +5,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <link.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -67,13 +68,14 @@ static void own_free(void *at)
 
 static void *own_calloc(size_t count, size_t size)
 {
+    size_t total;
     void *at;
 
     if (!libc_is_inside()) {
         return real.calloc(count, size);
     }
-    at = size > 0 && count > SIZE_MAX / size ? NULL : take(count * size);
-    return at == NULL ? NULL : memset(at, 0, count * size);
+    at = ckd_mul(&total, count, size) ? NULL : take(total);
+    return at == NULL ? NULL : memset(at, 0, total);
 }
 
 static void *own_realloc(void *at, size_t size)
