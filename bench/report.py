@@ -29,7 +29,7 @@ def heading(build: str) -> dict[str, str]:
         'terrarium': f'{version[0]}, {version[2]}',
         'apache': output('bench/apache', '--version'),
         'date': time.strftime('%Y-%m-%d', time.gmtime()),
-        'machine': f'{model}, {os.cpu_count()} cores, {platform.system()} {platform.release()}',
+        'machine': f'{model}, {os.process_cpu_count()} cores, {platform.system()} {platform.release()}',
         'load before': ' '.join(f'{load:.2f}' for load in os.getloadavg()),
     }
 

@@ -75,6 +75,7 @@ struct live_options {
     const struct tls_settings *tls[LIVE_KEYS_COUNT]; /* NULL: none; borrowed during live_run */
     uint64_t handshake_ms[LIVE_KEYS_COUNT];          /* time-out of TLS handshakes */
     uint32_t handshakes_max; /* that may wait for a worker thread; 0: LIVE_HANDSHAKES_MAX */
+    uint32_t cores;          /* that the loop and those threads share */
     struct live_port ports[LIVE_PORTS_MAX];
     uint32_t port_count;
     void (*trace)(void *context, const struct effect *trace); /* FX_TRACE; may be NULL */

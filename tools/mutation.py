@@ -74,7 +74,7 @@ def all_pass(check: Callable[[Path], object], patches: list[Path]) -> bool:
             return False
         return True
 
-    return all(in_parallel(passes, patches, os.cpu_count() or 2))
+    return all(in_parallel(passes, patches, os.process_cpu_count() or 2))
 
 
 def choose(names: list[str]) -> list[Path]:
@@ -179,7 +179,7 @@ def commit(*command: str, checkout: Path = ROOT) -> str:
 
 def machine() -> str:
     model = re.search(r"^model name[^:]*: *(.*)", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
-    return f"{model[1] if model else platform.machine()}, {os.cpu_count()} cores"
+    return f"{model[1] if model else platform.machine()}, {os.process_cpu_count()} cores"
 
 
 def heading(command: str, note: str, checkout: Path = ROOT) -> list[str]:

@@ -15,7 +15,7 @@ COLUMNS = ["label", "commit", "bug", "system", "category", "found", "CPU seconds
 
 def machine() -> str:
     model = re.search(r"^model name[^:]*: *(.*)", Path("/proc/cpuinfo").read_text(), re.MULTILINE)
-    return f"{model[1] if model else platform.machine()}, {os.cpu_count()} cores"
+    return f"{model[1] if model else platform.machine()}, {os.process_cpu_count()} cores"
 
 
 def cells(bug: Bug, search: Search) -> list[str]:

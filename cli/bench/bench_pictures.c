@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "cli/bench_script.h" /* by CMake: bench_script has the bytes of bench.gp */
 #include "cli/cli.h"
+#include "command/cores.h"
 #include "command/files.h"
 #include "command/gnuplot.h"
 
@@ -227,7 +228,7 @@ static void put_setting(FILE *out, const struct study *study, int argc, char **a
             date, cli_program.commit);
     put_processor(out);
     (void)uname(&system);
-    fprintf(out, ", %ld cores, %ld MiB, Linux ", sysconf(_SC_NPROCESSORS_ONLN),
+    fprintf(out, ", %u cores, %ld MiB, Linux ", cli_cores(),
             sysconf(_SC_PHYS_PAGES) / (1048576 / sysconf(_SC_PAGESIZE)));
     rows_put_html(out, system.release);
     for (uint32_t i = 0; i < study->system_count; i++) {

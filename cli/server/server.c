@@ -12,6 +12,7 @@
 #include "cli/server/server_tls.h"
 #include "cli/server/spelling.h"
 #include "cli/server/systemd.h"
+#include "command/cores.h"
 #include "command/files.h"
 #include "live/live.h"
 #include "live/os/memory.h"
@@ -354,6 +355,7 @@ static int server_start(char *text, const struct config *config, struct server_f
     char logs[1024];
     struct server_http http = {.count = 0};
     struct live_options options = {.ops = &server_ops,
+                                   .cores = cli_cores(),
                                    .trace = server_log_trace,
                                    .log = server_log_line,
                                    .reopen = server_reopen,

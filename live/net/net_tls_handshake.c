@@ -40,7 +40,7 @@ struct net_handshake {
  * may wait for a disk. */
 void net_handshakes_init(struct live *live)
 {
-    long workers = sysconf(_SC_NPROCESSORS_ONLN) - 1;
+    long workers = (long)live->options->cores - 1;
     char size[24];
 
     workers = workers < 1 ? 1 : MIN(workers, HANDSHAKE_WORKERS_MAX);

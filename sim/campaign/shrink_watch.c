@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "command/command.h"
+#include "command/cores.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/search/stop.h"
@@ -127,13 +128,11 @@ static uint32_t first(void *context, const struct shrink_tasks *tasks, void *slo
 void shrink_watch_begin(struct shrink_watch *watch, uint64_t budget_us, uint32_t jobs,
                         struct shrink_options *options)
 {
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
-
     *watch = (struct shrink_watch){.start_us = cli_wall_us(),
                                    .shown_us = cli_wall_us(),
                                    .start_cpu_us = cli_cpu_us(),
                                    .budget_us = budget_us,
-                                   .jobs = jobs > 0 || cores < 1 ? jobs : (uint32_t)cores,
+                                   .jobs = jobs > 0 ? jobs : cli_cores(),
                                    .show = isatty(STDERR_FILENO) != 0};
     options->may_continue = may_continue;
     options->first = first;

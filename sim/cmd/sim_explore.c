@@ -1,7 +1,9 @@
 #include "sim/campaign/explore_jobs.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/quantity.h"
+#include "command/cores.h"
 #include "command/files.h"
 #include "sim/campaign/explore_report.h"
 #include "sim/cmd/commands.h"
@@ -18,7 +20,6 @@
 #include "sim/support/protocol_traits.h"
 
 #include <string.h>
-#include <unistd.h>
 
 /* sim_explore.c - `sim explore`: injects every single fault, and every pair, into a scenario. */
 
@@ -337,15 +338,13 @@ static int explore_file(const struct explore_settings *settings, const struct sc
 
 static int sim_explore_main(const struct cli_command *command, int argc, char **argv)
 {
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    struct explore_settings settings = {
-        .options = {.durations_us = {1000, 100000, 12000000},
-                    .duration_count = 3,
-                    .until_us = UINT64_MAX,
-                    .gap_us = UINT64_MAX},
-        .depth = 1,
-        .strict = true,
-        .jobs = cores < 1 ? 1 : (cores > CLI_JOBS_MAX ? CLI_JOBS_MAX : (uint64_t)cores)};
+    struct explore_settings settings = {.options = {.durations_us = {1000, 100000, 12000000},
+                                                    .duration_count = 3,
+                                                    .until_us = UINT64_MAX,
+                                                    .gap_us = UINT64_MAX},
+                                        .depth = 1,
+                                        .strict = true,
+                                        .jobs = MIN(cli_cores(), CLI_JOBS_MAX)};
     int result = parse_settings(command, argc, argv, &settings);
     struct scenario *scenario;
 

@@ -1,5 +1,7 @@
 #include "sim/cmd/sim_fuzz_options.h"
 
+#include "base/minmax.h"
+#include "command/cores.h"
 #include "command/files.h"
 #include "sim/campaign/calibrate.h"
 #include "sim/campaign/guided.h"
@@ -20,7 +22,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define TABLE_WORLDS 300u
 #define USE_SAMPLE   20u /* worlds that together have every name of a process */
@@ -587,14 +588,12 @@ static int run_seeds(struct campaign_settings *settings)
 
 static int sim_fuzz_main(const struct cli_command *command, int argc, char **argv)
 {
-    long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    struct campaign_settings settings = {
-        .ask = {.guest = campaign_guest()},
-        .only = CAMPAIGN_ROW_SEVERAL,
-        .strict = true,
-        .first = 1,
-        .last = LAST_SEED,
-        .jobs = cores < 1 ? 1 : (cores > CLI_JOBS_MAX ? CLI_JOBS_MAX : (uint64_t)cores)};
+    struct campaign_settings settings = {.ask = {.guest = campaign_guest()},
+                                         .only = CAMPAIGN_ROW_SEVERAL,
+                                         .strict = true,
+                                         .first = 1,
+                                         .last = LAST_SEED,
+                                         .jobs = MIN(cli_cores(), CLI_JOBS_MAX)};
     struct deferred *deferred = calloc((size_t)argc + 1, sizeof(*deferred));
     int result = CLI_USAGE;
 

@@ -2,13 +2,14 @@
  * whether its bug is fixed. */
 #include "sim/cmd/sim_run.h"
 
+#include "base/minmax.h"
+#include "command/cores.h"
 #include "sim/campaign/confirm.h"
 #include "sim/report/junit.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/stop.h"
 
 #include <string.h>
-#include <unistd.h>
 
 bool sim_saved_parse_nearby(const char *value, struct sim_saved *saved)
 {
@@ -40,12 +41,10 @@ bool sim_saved_is_confirmed(const struct sim_run *settings, const struct scenari
 
 static uint32_t jobs_of(const struct sim_run *settings)
 {
-    const long cores = sysconf(_SC_NPROCESSORS_ONLN);
-
     if (settings->jobs > 0) {
         return (uint32_t)settings->jobs;
     }
-    return cores < 1 ? 1 : cores > CLI_JOBS_MAX ? CLI_JOBS_MAX : (uint32_t)cores;
+    return MIN(cli_cores(), CLI_JOBS_MAX);
 }
 
 /* If the file itself fails again, its summary says so, which scripts expect as the last line. */

@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "command/command.h"
+#include "command/cores.h"
 #include "sim/load/guests.h"
 #include "sim/search/likely/likely.h"
 #include "sim/search/seeds.h"
@@ -102,8 +103,7 @@ void cli_likely(const struct cli_page *page, const struct run *run, const struct
                 struct bytes *members)
 {
     const struct scenario *scenario = run_scenario(run);
-    uint32_t cores = (uint32_t)sysconf(_SC_NPROCESSORS_ONLN);
-    uint32_t jobs = page->jobs > 0 ? page->jobs : cores;
+    uint32_t jobs = page->jobs > 0 ? page->jobs : cli_cores();
     enum end end = TOO_LONG;
     struct likely *likely;
     char buffer[400];

@@ -135,6 +135,15 @@ echo '{"history":1}' >kept
 expect 2 'No such file' run --history kept missing.scn
 [ -s kept ] || complain 'sim run --history empties the file before it has read the scenario'
 
+# --- a search starts one worker for each core that it may use ---
+core=$(sed -n 's/^Cpus_allowed_list:\s*\([0-9]*\).*/\1/p' /proc/self/status)
+taskset -c "$core" "$program" sim fuzz --budget 1s --quiet >/dev/null &
+while kill -0 $! 2>/dev/null; do
+    pgrep -c -P $!
+    sleep 0.1
+done >workers
+[ "$(sort -n workers | tail -n 1)" = 1 ] || complain 'sim fuzz ignores the cores that it may use'
+
 # --- Ctrl-C and SIGTERM: a summary of what was done, 130 and 143, and no process is left ---
 # Waits until the process and its workers have computed for half a second, however busy the machine is.
 wait_for_work() { # PID

@@ -9,7 +9,7 @@ list(FILTER test_groups INCLUDE REGEX "^[a-z]+$") # a semicolon in a line begins
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${runner}/groups.txt)
 
 # One test computes on each core. Tests with real servers mostly wait, so twice as many of them run in addition.
-cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+execute_process(COMMAND nproc OUTPUT_VARIABLE cores OUTPUT_STRIP_TRAILING_WHITESPACE)
 math(EXPR ensembles "2 * ${cores}")
 file(CONFIGURE OUTPUT resources.json CONTENT [[{"version": {"major": 1, "minor": 0},
  "local": [{"cores": [{"id": "0", "slots": ${cores}}], "ensembles": [{"id": "0", "slots": ${ensembles}}]}]}

@@ -13,7 +13,7 @@ cp "$source/tools/progress" "$source/tools/packages" "$source/tools/toolchain" "
 cp "$source/tests/runner/groups.txt" "$work/clone/tests/runner/"
 cp -r "$source/mutants" "$work/clone/"
 cd "$work/clone" || exit 70
-for tool in sh awk cat date dirname env find fold getconf grep id mkdir paste realpath rm sed sort stat tail uname; do
+for tool in sh awk cat date dirname env find fold grep id mkdir nproc paste realpath rm sed sort stat tail uname; do
     ln -s "$(command -v $tool)" "$work/bin/$tool"
 done
 
