@@ -6,17 +6,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 /* `output` becomes the standard output of gnuplot. */
-static bool gnuplot_run(const char *script, int output)
+static bool gnuplot_run(const char *argument, int output)
 {
     char program[] = "gnuplot";
-    char *argv[] = {program, (char *)(uintptr_t)script, NULL};
+    char *argv[] = {program, (char *)(uintptr_t)argument, NULL};
     posix_spawn_file_actions_t actions;
     pid_t child = 0;
     int status;
@@ -28,7 +27,8 @@ static bool gnuplot_run(const char *script, int output)
         posix_spawn_file_actions_destroy(&actions);
     }
     if (err != 0) {
-        fprintf(cli_message(), "--plot: cannot run gnuplot (%s); install the package gnuplot-nox\n",
+        fprintf(cli_message(),
+                "--plot: cannot run gnuplot (%s); install it with `apt install gnuplot-nox`\n",
                 strerror(err));
         return false;
     }
@@ -45,7 +45,7 @@ static bool gnuplot_run(const char *script, int output)
     return true;
 }
 
-static bool gnuplot_draw(const char *script, const char *path)
+static bool gnuplot_draw(const char *argument, const char *path)
 {
     int output = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
     bool good;
@@ -54,7 +54,7 @@ static bool gnuplot_draw(const char *script, const char *path)
         cli_error(path, strerror(errno));
         return false;
     }
-    good = gnuplot_run(script, output);
+    good = gnuplot_run(argument, output);
     close(output);
     return good;
 }
@@ -70,34 +70,9 @@ bool cli_plot_name(const char *path)
     return true;
 }
 
-/* Search PATH as posix_spawnp does. */
-static bool has_program(const char *name)
-{
-    const char *path = getenv("PATH");
-
-    for (const char *at = path == NULL ? "/bin:/usr/bin" : path;; at++) {
-        size_t len = strcspn(at, ":");
-        char file[PATH_MAX];
-
-        if (snprintf(file, sizeof(file), "%.*s/%s", (int)len, at, name) < PATH_MAX &&
-            access(len == 0 ? name : file, X_OK) == 0) {
-            return true;
-        }
-        at += len;
-        if (*at == 0) {
-            return false;
-        }
-    }
-}
-
 bool cli_plot_ready(const char *path)
 {
-    if (!has_program("gnuplot")) {
-        cli_error("--plot",
-                  "this option requires gnuplot; install it with `apt install gnuplot-nox`");
-        return false;
-    }
-    return cli_can_write(path);
+    return gnuplot_draw("--version", "/dev/null") && cli_can_write(path);
 }
 
 bool cli_plot_script(const char *path, struct bytes *out)

@@ -6,7 +6,7 @@
 
 /* Check that the file type is supported. Prints an error on failure. */
 bool cli_plot_name(const char *path);
-/* Check that gnuplot is installed and the file can be written. Prints an error on failure. */
+/* Check that gnuplot starts and the file can be written. Prints an error on failure. */
 bool cli_plot_ready(const char *path);
 /* Run the script in `out`, which draws to its standard output, and drop `out`. `path` must have
  * passed cli_plot_name. Prints an error on failure. */

@@ -313,7 +313,8 @@ def test_processors():
         file.write("import os, subprocess, sys\nprint('launcher', len(os.sched_getaffinity(0)), file=sys.stderr)\n"
                    "subprocess.run(sys.argv[1:])\n")
     with open("gnuplot", "w") as file:
-        file.write("#!%s -S\nimport os, sys\nprint('gnuplot', len(os.sched_getaffinity(0)), file=sys.stderr)\n" % sys.executable)
+        file.write("#!%s -S\nimport os, sys\nif '--version' not in sys.argv:\n"
+                   "    print('gnuplot', len(os.sched_getaffinity(0)), file=sys.stderr)\n" % sys.executable)
     os.chmod("gnuplot", 0o755)
     script(ABOUT, "if kind == 'ask': print('step', sorted(__import__('os').sched_getaffinity(0)), file=__import__('sys').stderr)")
     guest = "'%s' -S launcher.py %s" % (sys.executable, GUEST)
