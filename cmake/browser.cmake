@@ -69,7 +69,7 @@ list(TRANSFORM folders PREPEND ${CMAKE_SOURCE_DIR}/)
 list(TRANSFORM folders APPEND /*.c)
 file(GLOB sources CONFIGURE_DEPENDS ${folders})
 # Leave out the files that depend on the system's dynamic loader, and the list of guests.
-list(FILTER sources EXCLUDE REGEX "/sim/world/(libc|object)\\.c$|/sim/browser/built\\.c$|/sim/report/view/view_page\\.c$")
+list(FILTER sources EXCLUDE REGEX "/sim/world/(libc|object)\\.c$|/sim/browser/built\\.c$|/sim/report/view/view_(page|files)\\.c$")
 set(objects "")
 foreach(source ${sources})
   browser_object(${source} ${warnings})
@@ -92,7 +92,7 @@ add_custom_command(OUTPUT ${module}
   COMMAND ${TERRARIUM_BROWSER_CC} ${link_flags} ${objects} ${archive} -o ${module}
   DEPENDS ${objects} ${archive} COMMENT "Linking WebAssembly module terrarium.wasm" VERBATIM)
 
-# The form in which the timeline page embeds the module (cmake/page.cmake).
+# The form in which the timeline page embeds the module (cli/view_module.c).
 set(packed ${parts}/terrarium.wasm.gz)
 add_custom_command(OUTPUT ${packed}
   COMMAND sh -c "gzip -9 -n -c \"$1\" >\"$2\"" sh ${module} ${packed}

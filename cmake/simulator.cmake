@@ -16,7 +16,7 @@ else()
   include(${root}/cmake/page.cmake)
   set(parts terrarium_sim_parts)
   set(objects $<TARGET_OBJECTS:terrarium_sim_parts>)
-  add_library(terrarium_sim_parts STATIC EXCLUDE_FROM_ALL ${sources} ${view_files_source})
+  add_library(terrarium_sim_parts STATIC EXCLUDE_FROM_ALL ${sources})
   target_include_directories(terrarium_sim_parts PRIVATE ${root})
   # The enclosing project's warnings, which may be errors, are meant for its own code.
   target_compile_options(terrarium_sim_parts PRIVATE -O2 -fno-strict-aliasing -fno-lto -fvisibility=default -w)

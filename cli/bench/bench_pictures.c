@@ -5,7 +5,6 @@
 
 #include "base/ensure.h"
 #include "base/minmax.h"
-#include "cli/bench_script.h" /* by CMake: bench_script has the bytes of bench.gp */
 #include "cli/cli.h"
 #include "command/cores.h"
 #include "command/files.h"
@@ -17,6 +16,11 @@
 #include <sys/utsname.h>
 #include <time.h>
 #include <unistd.h>
+
+/* An installed program draws its benchmarks without any other file. */
+static const uint8_t bench_script[] = {
+#embed "bench.gp"
+};
 
 #define RANK_POINTS 60u
 

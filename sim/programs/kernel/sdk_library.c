@@ -8,12 +8,15 @@
 
 #include "base/array.h"
 #include "base/minmax.h"
-#include "sim/programs/voidstar_library.h"
 
 #include <elf.h>
 #include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+static const uint8_t voidstar_library[] = {
+#embed "voidstar.so"
+};
 
 #define NAME          "/libvoidstar.so"
 #define OWN_PATH      "/tmp/.simulator" NAME

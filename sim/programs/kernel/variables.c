@@ -2,7 +2,10 @@
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/array.h"
-#include "sim/programs/locks_library.h"
+
+static const uint8_t locks_library[] = {
+#embed "locks.so"
+};
 
 #define ASSERTIONS_FOLDER "/tmp/simulated-assertions"
 #define PRELOAD           "LD_PRELOAD="
