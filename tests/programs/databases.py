@@ -77,7 +77,7 @@ def survives_crash(cluster, *programs, how='power'):
                                  f'{failover}at 10s verify\nwithin 2m expect verified\nwithin 1m expect recovered\n'
                                  'at +0s end\nrun 3m\n')
     sim('twice', 'power.scn', *programs)
-    print(sim('run', 'power.scn', *programs).splitlines()[-1])
+    print(sim('run', 'power.scn', '--strict', *programs).splitlines()[-1])
 
 
 def loses_write(cluster, programs, faults):
@@ -111,7 +111,7 @@ def example(name, worlds, faults, loss='still lacks', crash='power', known=()):
             Path('known.txt').write_text('\n'.join(known))
             unsafe += ['--known', 'known.txt']
         before = cpu_seconds()
-        output = sim(*unsafe, '--plain', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
+        output = sim(*unsafe, '--plain', '--strict', '--jobs', '1', '--findings', '1', '--seeds', '1..100', code=1)
         seconds = cpu_seconds() - before
         expect_text('the unsafe set-up', output, loss)
         check(seconds < 900, f'the loss was found only after {seconds:.0f} CPU seconds')

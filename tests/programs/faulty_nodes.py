@@ -160,7 +160,7 @@ def fork():
 def search(fuzz, first, code):
     before = cpu_seconds()
     output = sim(*fuzz, '--profile', 'twins', '--seeds', f'{first}..{first + 999}', '--findings', '1', '--plain',
-                 '--jobs', '1', '--budget', '10m', code=code)
+                 '--strict', '--jobs', '1', '--budget', '10m', code=code)
     print(f'{output}{cpu_seconds() - before:.0f} CPU seconds')
     return output
 

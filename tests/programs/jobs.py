@@ -22,7 +22,7 @@ def find(options, findings):
     for bug, finding in zip(('duplicate', 'lose'), findings):
         for first in (1, 1001, 2001) if LONG else (1,):
             output = sim('fuzz', *options, '--seeds', f'{first}..{first + 19}', '--findings', '1', '--plain',
-                         '--program', f'{APP} --bug {bug}', code=1)
+                         '--strict', '--program', f'{APP} --bug {bug}', code=1)
             expect_text(f'{bug} from seed {first}', output, finding)
             print(f'{bug}: seed', re.search(r'first: seed (\d+)', output)[1])
 
@@ -40,7 +40,7 @@ def correct():
     output = sim('fuzz', 'scenarios/jobs.scn', *CHECKER, '--strict', '--seeds', '1..200' if LONG else '1..10',
                  '--program', APP)
     print(output.splitlines()[-1])
-    print(sim('explore', 'scenarios/few_jobs.scn', '--program', APP).splitlines()[-1])
+    print(sim('explore', 'scenarios/few_jobs.scn', '--strict', '--program', APP).splitlines()[-1])
 
 
 if __name__ == '__main__':
