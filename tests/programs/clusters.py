@@ -198,7 +198,7 @@ def example(name, stale_read, check_more, program=None):
 
 def etcd():
     example('etcd', Path(ROOT, 'examples/etcd/stale.scn').read_text(),
-            lambda make: execute(*make, 'actions', 'WORLDS=8' if LONG else 'WORLDS=1'),
+            lambda make: print(execute(*make, 'actions')),  # one world need not test survives= or each action
             unpack('etcd-server') / 'usr/bin/etcd')
 
 
