@@ -2,8 +2,10 @@
 
 #include "base/ensure.h"
 #include "base/minmax.h"
+#include "base/strings.h"
 #include "sim/load/guests.h"
 #include "sim/load/scenarios.h"
+#include "sim/report/advice.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
@@ -39,6 +41,7 @@ struct slot {
     bool known;
     uint64_t events;
     struct obligations open;
+    struct confirm_warning warning;
     struct run_story story;
 };
 
@@ -68,6 +71,33 @@ struct scenario *confirm_nearby_world(const struct scenario *scenario, uint64_t 
 
 /* ---- in a worker ---- */
 
+/* These warnings say that the times or the workload of one world let it test less. The user has
+ * chosen neither, so the obligations of a fix decide whether that world counts. */
+static bool is_about_one_world(const struct run_noop *warning)
+{
+    static const char *const codes[] = {
+        "check-off", "cut-short",       "held-at-fault", "last-only",        "no-time",
+        "one-sided", "nothing-running", "spared",        "unmeasured-fault", NULL};
+
+    return name_is_among(warning->code, codes);
+}
+
+static void take_warning(const struct run_report *report, struct confirm_warning *warning)
+{
+    for (uint32_t i = 0; i < report->noop_count; i++) {
+        const struct run_noop *noop = &report->noops[i];
+
+        if (noop->warning && !is_about_one_world(noop)) {
+            const char *advice = cli_advice(noop);
+
+            snprintf(warning->why, sizeof(warning->why), "%s%s%s", noop->why,
+                     advice == NULL ? "" : "; ", advice == NULL ? "" : advice);
+            warning->world.count = 1;
+            return;
+        }
+    }
+}
+
 static void take_report(const struct round *round, const struct run *run,
                         const struct run_report *report, struct slot *slot)
 {
@@ -81,6 +111,7 @@ static void take_report(const struct round *round, const struct run *run,
     slot->likeness = finding_compare(world, report);
     slot->known = known_has(round->ask->known, world, report);
     obligations_take(&slot->open, round->first + 1, report);
+    take_warning(report, &slot->warning);
     if (report->story != NULL) {
         slot->story = *report->story;
     }
@@ -155,6 +186,16 @@ static bool counts(const struct obligations *open)
 static bool is_nearby(const struct confirm_failure *failure)
 {
     return !failure->of_reported && failure->number > 0;
+}
+
+static void add_warning(struct confirmation *result, const struct slot *slot)
+{
+    if (slot->warning.world.count > 0 && result->warning.world.count == 0 &&
+        !confirm_is_file(&slot->failure)) {
+        result->warning = slot->warning;
+        result->warning.world.of_reported = slot->failure.of_reported;
+        result->warning.world.number = slot->failure.number;
+    }
 }
 
 static void add_pass(struct round *round, const struct slot *slot)
@@ -242,6 +283,7 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
     round->events += slot->events;
     if (slot->failure.result == RUN_GOOD) {
         add_pass(round, slot);
+        add_warning(result, slot);
     } else {
         add_failure(result, slot);
     }
@@ -419,6 +461,11 @@ static void decide(const struct round *nearby, const struct round *reported)
     } else if ((!has_evidence(nearby, reported) || is_outweighed(result)) &&
                result->verdict != CONFIRM_INCOMPLETE) {
         result->verdict = CONFIRM_UNTESTED;
+    } else if (result->warning.world.count > 0 && result->verdict != CONFIRM_INCOMPLETE) {
+        result->verdict = CONFIRM_UNTESTED;
+        result->only_warned = true;
+    }
+    if (result->verdict == CONFIRM_UNTESTED) {
         result->exit_code = nearby->ask->strict ? CLI_USAGE : CLI_OK;
     }
     if (result->other.count > 0 && result->exit_code == CLI_OK) {

@@ -43,7 +43,7 @@ enum confirm_verdict {
     CONFIRM_PASSED,
     CONFIRM_STILL_FAILS,
     CONFIRM_OTHER_FAILURE,
-    CONFIRM_UNTESTED,   /* nothing has failed, but no evidence remains */
+    CONFIRM_UNTESTED,   /* nothing has failed, but there is a warning or no evidence */
     CONFIRM_INCOMPLETE, /* after a signal, or an error that was printed */
 };
 
@@ -55,6 +55,12 @@ struct confirm_tally {
     uint64_t known, others; /* the worlds with other failures */
 };
 
+/* A warning of a further world that has passed. The file itself prints its own. */
+struct confirm_warning {
+    struct confirm_failure world;   /* its count is 0 if there is no warning */
+    char why[2 * RUN_NOOP_WHY_MAX]; /* with its remedy */
+};
+
 struct confirmation {
     enum confirm_verdict verdict;
     int exit_code;
@@ -64,7 +70,9 @@ struct confirmation {
     struct confirm_tally nearby;
     struct obligation lack; /* why worlds do not count; its code is empty if all do */
     bool lacks_everywhere;
-    bool file_is_known; /* it has failed, with another title that is known */
+    struct confirm_warning warning; /* the first one */
+    bool only_warned;               /* without it, the fix would be confirmed */
+    bool file_is_known;             /* it has failed, with another title that is known */
     bool reported_passed;
     uint64_t passed_near_reported;
     uint64_t known, others;       /* in all worlds */

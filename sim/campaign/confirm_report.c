@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#define WHY_BYTES     (RUN_NOOP_WHY_MAX + 100u)
+#define WHY_BYTES     (2 * RUN_NOOP_WHY_MAX + 100u)
 #define COMMAND_BYTES (CLI_TESTED_BYTES + 6 * PATH_MAX)
 #define MORE_WORLDS   4u /* times as many */
 
@@ -62,6 +62,17 @@ static const struct confirm_failure *deciding(const struct confirmation *result)
                                                       : NULL;
 }
 
+static void put_world(const struct confirm_failure *failure, struct text *text)
+{
+    if (failure->number == 0) {
+        text_str(text, failure->of_reported ? "the reported world" : "its own world");
+    } else {
+        text_format(text,
+                    failure->of_reported ? "world %llu near the reported one" : "nearby world %llu",
+                    (llu)failure->number);
+    }
+}
+
 static void put_lack(const struct obligation *lack, struct text *why)
 {
     if (lack->line != 0) {
@@ -94,7 +105,10 @@ static void put_weakness(const struct confirm_ask *ask, const struct confirmatio
 {
     const struct confirm_tally *nearby = &result->nearby;
 
-    if (result->verdict == CONFIRM_UNTESTED) {
+    if (result->only_warned) {
+        put_world(&result->warning.world, why);
+        text_format(why, " has a warning: %s", result->warning.why);
+    } else if (result->verdict == CONFIRM_UNTESTED) {
         if (result->lacks_everywhere) {
             put_lack(&result->lack, why);
         } else if (has_set_aside(result)) {
@@ -123,13 +137,12 @@ static void put_weakness(const struct confirm_ask *ask, const struct confirmatio
 
 static void print_world(FILE *out, const struct confirm_failure *failure)
 {
-    if (failure->number == 0) {
-        fputs(failure->of_reported ? "the reported world" : "its own world", out);
-    } else {
-        fprintf(out,
-                failure->of_reported ? "world %llu near the reported one" : "nearby world %llu",
-                (llu)failure->number);
-    }
+    char buffer[WHY_BYTES];
+    struct text world;
+
+    text_init(&world, buffer, sizeof(buffer));
+    put_world(failure, &world);
+    fputs(buffer, out);
 }
 
 static void print_notes(FILE *out, const struct confirm_ask *ask, const struct confirmation *result)
@@ -218,14 +231,20 @@ static const char *remedy_for(const struct confirmation *result)
 static void print_untested(FILE *out, const struct confirm_ask *ask,
                            const struct confirmation *result)
 {
+    struct command command;
     char reason[WHY_BYTES];
     struct text why;
 
     text_init(&why, reason, sizeof(reason));
     put_weakness(ask, result, &why);
-    fprintf(out, "%s %sconfirms no fix%s, because no evidence remains: %s\n  %s\n",
-            ask->scenario->file, cli_colour(out, ask->strict ? CLI_RED : CLI_YELLOW),
-            cli_colour(out, CLI_PLAIN), reason, remedy_for(result));
+    fprintf(out, "%s %sconfirms no fix%s, because ", ask->scenario->file,
+            cli_colour(out, ask->strict ? CLI_RED : CLI_YELLOW), cli_colour(out, CLI_PLAIN));
+    if (result->only_warned) {
+        fprintf(out, "%s\n  timeline: %s\n", reason,
+                command_for(ask, result, &result->warning.world, &command));
+    } else {
+        fprintf(out, "no evidence remains: %s\n  %s\n", reason, remedy_for(result));
+    }
 }
 
 static void print_details(FILE *out, const struct confirm_ask *ask,
@@ -351,7 +370,8 @@ void confirm_json(struct json *fixes, struct json *findings, const struct confir
     json_put_str(fixes, "file", ask->scenario->file);
     json_put_str(fixes, "verdict", verdicts[result->verdict]);
     json_put_str(fixes, "command",
-                 failure != NULL ? command_for(ask, result, failure, &command)
+                 failure != NULL       ? command_for(ask, result, failure, &command)
+                 : result->only_warned ? command_for(ask, result, &result->warning.world, &command)
                  : result->verdict != CONFIRM_PASSED
                      ? command_for(ask, result, &(struct confirm_failure){0}, &command)
                  : why.len > 0 ? command_for_more(ask, result, &command)

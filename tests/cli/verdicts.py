@@ -65,6 +65,28 @@ main(Server, Agreement, guest="g", processes="n", traces={"decided": ["value"]},
      worlds=["cluster g nodes=3", "at +1s n1 go", "at +10ms", "within 5s expect done"],
      conditions={"done": Condition("all have decided", lambda up: all(p.value for p in up.values()))})
 """
+# A store that loses its values in a crash. With BUG=global, a global variable keeps them instead of the disk.
+STORE = r"""
+import os
+from terrarium_sim import Checks, Node, main
+VALUES = {}
+
+class Fresh(Checks):
+    def __init__(self, options):
+        super().__init__(options)
+        VALUES.clear()
+
+class Store(Node):
+    def start(self):
+        self.values = VALUES if os.environ["BUG"] == "global" else {}
+    def request(self, request):
+        old = self.values.get(request.key, 0)
+        if request.op == "put" or (request.op == "cas" and old == request.expected):
+            self.values[request.key] = request.value
+        request.reply(None if request.op == "put" else old)
+
+main(Store, Fresh, guest="store", processes="n", service={"kind": "kv"}, worlds=["cluster store nodes=1"])
+"""
 # Inserted into the C example: about one boot in 23 has the defect that BUG selects.
 C_DEFECT = """if (in->boot.seed % 23 == 0) {
     extern char *getenv(const char *);
@@ -180,6 +202,21 @@ def outputs_change_no_worlds():
         verify_run('no line of it holds', ' holds ' not in done.stdout, done)
 
 
+def warnings_of_the_reported_world():
+    """The shrunk file never has both servers down, so only its reported world shows the global variable."""
+    Path('store.py').write_text(STORE)
+    run = 'run lost.scn --guest ' + shlex.quote(f'{sys.executable} store.py')
+    for name, servers in ('lost.scn', 'n1'), ('lost.reported', 'all'):
+        Path(name).write_text('# Found by hand.\n# Violates linearizable\ncluster store nodes=2\nclient c1\n'
+                              f'at 1s c1 put k1 1 via=n1\nat 2s crash {servers} for 10ms\n'
+                              'at 3s c1 get k1 via=n1\nrun 4s\n')
+    expect(run, 1, 'VIOLATED')
+    expect(f'{run} --nearby 0', 0, bug='global')
+    for option, code in ('', 2), ('--no-strict', 0):
+        done = expect(f'{run} {option}', code, 'the reported world has a warning: all servers were down', 'global')
+        verify_run('no fix is confirmed', 'passed' not in done.stdout and ' lost.reported' in done.stdout, done)
+
+
 def nothing_holds_without_exit_code_0():
     quiet = 'cluster g nodes=3; within 1s expect done; run 1s'
     for lines, bug in [(quiet + '; at 500ms start n1', ''), (quiet + '; at 500ms crash n9', ''), (quiet, 'leaks'),
@@ -226,7 +263,7 @@ with tempfile.TemporaryDirectory() as work:
     os.chdir(work)
     Path('g.py').write_text(GUEST)
     for test in [broken_guests, ineffective_scenarios, crashes_are_findings, findings_are_regression_tests,
-                 outputs_change_no_worlds, nothing_holds_without_exit_code_0,
+                 outputs_change_no_worlds, warnings_of_the_reported_world, nothing_holds_without_exit_code_0,
                  shards_keep_warnings, junit, evidence]:
         test()
 finish()

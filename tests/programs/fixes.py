@@ -176,6 +176,18 @@ def set_aside():
     expect('the same if known', answer(frequent, '--known', 'known', *early)['verdict'], 'passed')
 
 
+def warnings():
+    """The server causes a warning if it starts late, which it does only in some of the nearby worlds."""
+    file = finding(RESTART, worlds=20)
+    late = shell('[ $EPOCHSECONDS -gt 1700000002 ] && echo nonsense >>$ANTITHESIS_SDK_LOCAL_OUTPUT')
+    sim('run', file, '--nearby', 0, '--strict', *late)
+    doubt = answer(file, *late, code=2)
+    expect('the verdict', doubt['verdict'], 'untested')
+    expect_text('the reason', doubt['weak'], r'nearby world \d+ has a warning: .*JSON')
+    expect_text('its command', repeat(doubt['command'], 2), 'JSON')
+    expect('with more jobs', answer(file, '--jobs', 3, *late, code=2)['weak'], doubt['weak'])
+
+
 def assertion():
     """Another assertion, or one that is only declared, is no evidence."""
     def node(message, hit):
@@ -275,5 +287,5 @@ def budget():
     check('timed_out' not in summary, 'a range without an end is incomplete')
 
 
-main([saving, wrong_fixes, own_workload, reported_world, evidence, titles, set_aside, assertion, hanging_fix,
-      fields_anywhere, obligations, robust_file, same_title, unusual_faults, budget])
+main([saving, wrong_fixes, own_workload, reported_world, evidence, titles, set_aside, warnings, assertion,
+      hanging_fix, fields_anywhere, obligations, robust_file, same_title, unusual_faults, budget])
