@@ -47,7 +47,7 @@ def say(line: str) -> None:
 
 def serve_kazoo(host: str) -> None:
     """These two understand the few commands of zkCli.sh that Client sends, and print what it prints."""
-    from kazoo.client import KazooClient  # type: ignore[import]
+    from kazoo.client import KazooClient
     logging.disable(logging.CRITICAL)
     client = KazooClient(host, timeout=TIMEOUT_S)
     client.start(60)

@@ -13,7 +13,6 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 import raw
 from relays import ELECTION, QUORUM, RelayedEnsemble
@@ -26,12 +25,11 @@ NEVER = math.inf
 RETRY_S = 0.005
 VALUE_BYTES, NODE_BYTES, WIDE_RATE = 10_000, 500_000, 1e9
 Settings = dict[str, str]
-AnyEnsemble = TypeVar('AnyEnsemble', bound=Ensemble)
 now = time.monotonic
 
 
 @contextlib.contextmanager
-def stopping(ensemble: AnyEnsemble) -> Iterator[AnyEnsemble]:
+def stopping[AnyEnsemble: Ensemble](ensemble: AnyEnsemble) -> Iterator[AnyEnsemble]:
     """Stops the ensemble afterwards. If BENCH_LOGS names a directory, the logs of the servers are copied there."""
     try:
         yield ensemble

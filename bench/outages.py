@@ -23,7 +23,6 @@ import sys
 from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
-from typing import TypeVar
 
 from outage_trials import NEVER, Lag, deserted_leader, fail_over, make_leader, needed_follower, slow_disks, stopping
 from relays import ProxiedEnsemble, find_haproxy
@@ -31,7 +30,6 @@ from servers import Ensemble, apache_command, default_place
 from support import releases
 from support.launcher import BRIEF_JVM
 
-Case = TypeVar('Case')
 Row = list[object]
 FAILOVER_CAP_S, LAG_CAP_S, DESERTED_CAP_S = 60, 360, 90
 PROXIES_GOAL_S, MIXED_GOAL_S = 3, 30
@@ -60,7 +58,7 @@ def shown(seconds: float, cap_s: float, digits: int = 1) -> str:
     return f'>{cap_s}' if seconds == NEVER else f'{seconds:.{digits}f}'
 
 
-def table(columns: str, measure: Callable[[Case], Row], cases: Iterable[Case], jobs: int = 32) -> None:
+def table[Case](columns: str, measure: Callable[[Case], Row], cases: Iterable[Case], jobs: int = 32) -> None:
     """Measures several cases at once, because they mostly wait."""
     def reported(case: Case) -> Row:
         row = measure(case)

@@ -21,7 +21,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Callable
 
-from kazoo.client import KazooClient  # type: ignore[import]
+from kazoo.client import KazooClient
 
 from raw import allow_many_sockets
 from relays import ELECTION, QUORUM, RelayedEnsemble

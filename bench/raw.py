@@ -42,11 +42,11 @@ class Client:
         self.session = NEW_SESSION
         self.xid = 0
 
-    def greet(self, timeout_s: float, session: bytes = NEW_SESSION) -> 'Client':
+    def greet(self, timeout_s: float, session: bytes = NEW_SESSION) -> Client:
         self.socket.sendall(sized(struct.pack('>iqi', 0, 0, int(timeout_s * 1000)) + session + b'\0'))
         return self
 
-    def greeted(self) -> 'Client':
+    def greeted(self) -> Client:
         self.session = self.frame()[8:36]
         if self.session[:8] == bytes(8):
             raise SystemExit('a session has expired')

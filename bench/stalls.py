@@ -18,9 +18,9 @@ import sys
 import threading
 import time
 import urllib.request
+from collections.abc import Callable
 from multiprocessing.connection import Connection
 from pathlib import Path
-from typing import Callable
 
 import raw
 from servers import Ensemble, default_place

@@ -14,16 +14,14 @@ import threading
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 ROOT = Path(__file__).resolve().parent.parent
 PROGRAM = ROOT / "build/terrarium"
 WORK = ROOT / "build-mutants"
 PATCHES = sorted(ROOT.glob("mutants/*/*.patch"))
 TOOL = "dev mutants" if Path(sys.argv[0]).name == "mutants" else Path(sys.argv[0]).name
-TODAY = datetime.datetime.now(datetime.timezone.utc).date()
-Item = TypeVar("Item")
-Result = TypeVar("Result")
+TODAY = datetime.datetime.now(datetime.UTC).date()
 
 
 def fail(message: str, code: int = 2, source: str = TOOL) -> NoReturn:
@@ -50,7 +48,7 @@ def capture(*words: object) -> subprocess.CompletedProcess[str]:
     return subprocess.run([str(word) for word in words], capture_output=True, text=True, errors="replace")
 
 
-def in_parallel(work: Callable[[Item], Result], items: Iterable[Item], jobs: int) -> list[Result]:
+def in_parallel[Item, Result](work: Callable[[Item], Result], items: Iterable[Item], jobs: int) -> list[Result]:
     """Returns the results in order. No further item starts after a failure or Ctrl-C."""
     stopped = threading.Event()
 

@@ -31,7 +31,8 @@ def on_config(config: MkDocsConfig) -> None:
 
 def on_files(files: Files, config: MkDocsConfig) -> Files:
     manual: Manual = config["extra"]["manual"]
-    chosen = [file for file in files if not Path(file.abs_src_path).resolve().is_relative_to(manual.docs)]  # the theme
+    # Only the files of the theme are outside the manual.
+    chosen = [file for file in files if not Path(file.abs_src_path or "").resolve().is_relative_to(manual.docs)]
     for path in sorted([*manual.documents, *manual.pictures]):
         file = File(source_name(manual, path), config["docs_dir"], config["site_dir"], use_directory_urls=False)
         file.abs_src_path = str(path)
@@ -45,7 +46,7 @@ def on_page_markdown(markdown: str, **_: object) -> str:
 
 def on_page_content(html: str, page: Page, config: MkDocsConfig, **_: object) -> str:
     manual: Manual = config["extra"]["manual"]
-    document = manual.documents[Path(page.file.abs_src_path)]
+    document = manual.documents[Path(page.file.abs_src_path or "")]
     page.meta["heading"] = document.title
     page.toc = TableOfContents([AnchorLink(each.text, each.anchor, each.level) for each in document.headings])
     return document.html()

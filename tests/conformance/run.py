@@ -14,8 +14,9 @@ import shlex
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
-from typing import Callable, NamedTuple
+from typing import NamedTuple
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
@@ -150,7 +151,7 @@ class Suite:
         for name in ("PYTHONHASHSEED", "PYTHONDONTWRITEBYTECODE"):
             environment.pop(name, None)
         result = subprocess.run(command, cwd=scenario.path.parent, env=environment, timeout=TIMEOUT_S,
-                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, check=False)
+                                capture_output=True, check=False)
         output = result.stdout.decode(errors="replace")
         try:
             if output.encode() != result.stdout:

@@ -4,11 +4,11 @@
 Most rows bring their own fault, so that no verdict depends on a lucky seed.
 """
 import re
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cache
 from itertools import count
 from pathlib import Path
-from typing import Callable
 
 import locking
 from harness import HERE, JAVA, PYTHON, execute, main, sim

@@ -6,9 +6,9 @@ has shown the bug once, or five times with TERRARIUM_LONG. The release with the 
 A run shows a bug if it has the symptom of that bug, and of no other bug of the system.
 """
 import re
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Callable
 
 from harness import LONG, PROGRAM, execute, main, objects, sim
 from support.checks import ROOT, check, expect, expect_text

@@ -59,7 +59,7 @@ def written():
         expect_text(steps, run(f'client c1\nat 1s c1 txn "{steps}"\nrun 2s', '--strict', code=2), text)
     expect_text('an ambiguous level', run('run 1s', level='repeatable-read', code=2), 'use snapshot-isolation')
     run('workload clients=2 key-writes=1\nat 1s verify\nwithin 5s expect verified', '--history', 'h.edn')
-    before, final = re.split(r':time 1\d{9},', Path('h.edn').read_text(), 1)
+    before, final = re.split(r':time 1\d{9},', Path('h.edn').read_text(), maxsplit=1)
     appended = set(re.findall(r':append (\d+)', before))
     check(len(appended) > 10 and appended <= set(re.findall(r':r (\d+)', final)), 'verify must read all keys')
 

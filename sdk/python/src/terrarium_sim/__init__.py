@@ -45,7 +45,7 @@ def _json(value: Any) -> str:
     return text if text.isascii() else _SURROGATE.sub("\ufffd", text)
 
 
-def _bytes(data: bytes) -> str:
+def _bytes(data: object) -> str:
     if not isinstance(data, (bytes, bytearray, memoryview)):
         raise TypeError(f"expected bytes, not {type(data).__name__}")
     return str(data, "latin-1")

@@ -37,7 +37,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, Iterator, Optional, Type
 
 if TYPE_CHECKING:
-    from kazoo.client import KazooClient  # type: ignore
+    from kazoo.client import KazooClient
 
 STORY_LINES = 20  # the number of timeline lines that a failing test prints
 NAME_BYTES = 200  # the longest name of a recording; file systems allow 255

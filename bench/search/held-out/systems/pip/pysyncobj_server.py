@@ -5,7 +5,7 @@ import socket
 import sys
 import threading
 
-from pysyncobj import SyncObj, SyncObjConf, SyncObjConsumer, SyncObjException, journal, replicated  # type: ignore
+from pysyncobj import SyncObj, SyncObjConf, SyncObjConsumer, SyncObjException, journal, replicated
 
 CLIENT_PORT, RAFT_PORT = 7000, 7001
 JOURNAL_BYTES = 1 << 20
@@ -18,7 +18,7 @@ class Store(SyncObjConsumer):  # type: ignore[misc]
         super().__init__()
         self.values: dict[str, str] = {}
 
-    @replicated  # type: ignore[misc]
+    @replicated  # type: ignore[untyped-decorator]
     def execute(self, verb: str, key: str, *arguments: str) -> str:
         """Reads go through the log too, because the local state may be stale."""
         found = self.values.get(key, "0")
