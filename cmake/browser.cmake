@@ -11,8 +11,9 @@ set(parts ${CMAKE_BINARY_DIR}/browser)
 set(here ${CMAKE_SOURCE_DIR}/sim/browser)
 
 # The compile and link commands. Users' modules need the same (sim/browser/README.md).
-set(target_flags --target=wasm32-wasi -mexception-handling)
-set(compile_flags ${target_flags} -std=gnu23 -O2 -mbulk-memory -fno-strict-aliasing -mllvm -wasm-enable-sjlj
+# clang deprecates this name of the target, but Debian 12's wasi-libc has no other.
+set(target_flags --target=wasm32-wasi -Wno-deprecated -mexception-handling)
+set(compile_flags ${target_flags} -std=gnu23 -O2 -fno-strict-aliasing -mllvm -wasm-enable-sjlj
     -isystem ${here}/libc -isystem ${here}/libs -I${CMAKE_SOURCE_DIR} -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 set(link_flags ${target_flags} -nostartfiles -Wl,--no-entry -Wl,--gc-sections -Wl,-u,terrarium_play -Wl,--strip-all -Wl,-z,stack-size=1048576)
 

@@ -6,7 +6,11 @@
 #include <setjmp.h>
 #include <stdint.h>
 
-#define TAG_LONGJMP 1 /* defined by the compiler */
+/* The compiler knows this exception by its number, but the runtime defines its symbol. */
+#define TAG_LONGJMP 1
+__asm__(".globl __c_longjmp\n"
+        ".tagtype __c_longjmp i32\n"
+        "__c_longjmp:\n");
 
 struct landing {
     uint32_t call;

@@ -10,7 +10,7 @@ make_work
 
 # A protocol of somebody else's, as a library and as a module.
 lease=examples/lease/c
-clang-22 --target=wasm32-wasi -mexec-model=reactor -O2 -I . -Wl,-u,terrarium_play -o "$work/lease.wasm" $lease/lease.c $lease/lease_guest.c -L "$1" -l terrarium-browser
+clang-22 --target=wasm32-wasi -Wno-deprecated -mexec-model=reactor -O2 -I . -Wl,-u,terrarium_play -o "$work/lease.wasm" $lease/lease.c $lease/lease_guest.c -L "$1" -l terrarium-browser
 cc -shared -fPIC -I . -o "$work/lease.so" $lease/lease.c $lease/lease_guest.c
 fingerprint=$("$1/terrarium" sim run --quiet --guest "$work/lease.so" $lease/scenarios/first.scn | sed -n 's/.* fingerprint //p')
 node tests/browser/play.mjs "$work/lease.wasm" $lease/scenarios/first.scn | tee "$work/played"
