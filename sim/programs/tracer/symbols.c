@@ -1,12 +1,17 @@
-/* symbols.c - names the functions on the stack of a native program. */
+/* symbols.c - names the functions on the stack of a native program, with libdw.
+ *
+ * The titles of findings must not depend on the machine. So libdw reads only the files that the
+ * program has mapped, and never looks for separate debugging information. */
 #define _GNU_SOURCE
 #include "sim/programs/tracer/tracer_in.h"
 
 #include "base/array.h"
+#include "base/minmax.h"
 #include "sim/programs/tracer/inspect.h"
 #include "sim/support/demangle.h"
 
-#include <elf.h>
+#include <elfutils/libdwfl.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,112 +19,203 @@
 #define FRAMES_MAX       40u
 #define STACK_FRAMES_MAX 100u
 
-struct function {
+/* ---- the mapped files ---- */
+
+/* A module has the name that its file has in the root directory of the program. */
+static int open_module(Dwfl_Module *, void **tracee, const char *name, Dwarf_Addr, char **, Elf **)
+{
     char path[PATH_MAX];
-    char name[2048]; /* empty without a symbol */
-    uint64_t at;     /* in the addresses of its file; 0: unknown */
+
+    snprintf(path, sizeof(path), "/proc/%d/root%s", ((const struct tracee *)*tracee)->tid, name);
+    return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+}
+
+static int find_no_debuginfo(Dwfl_Module *, void **, const char *, Dwarf_Addr, const char *,
+                             const char *, GElf_Word, char **)
+{
+    return -1;
+}
+
+static int adopt_module(Dwfl_Module *, void **owner, const char *, Dwarf_Addr, void *tracee)
+{
+    *owner = tracee;
+    return DWARF_CB_OK;
+}
+
+/* The caller passes the result to dwfl_end. It is null if memory has run out. */
+static Dwfl *modules_of(const struct tracee *tracee)
+{
+    static const Dwfl_Callbacks callbacks = {.find_elf = open_module,
+                                             .find_debuginfo = find_no_debuginfo};
+    Dwfl *modules = dwfl_begin(&callbacks);
+
+    if (modules != nullptr) {
+        (void)dwfl_linux_proc_report(modules, tracee->tid);
+        (void)dwfl_report_end(modules, nullptr, nullptr);
+        (void)dwfl_getmodules(modules, adopt_module, (void *)(uintptr_t)tracee, 0);
+    }
+    return modules;
+}
+
+/* ---- functions ---- */
+
+struct function {
+    const char *file; /* without its directory */
+    char name[2048];  /* empty without a symbol */
+    uint64_t at; /* only without a symbol: its start in the addresses of its file; 0: unknown */
 };
 
-static bool read_at(FILE *file, uint64_t offset, void *to, size_t len)
+static void find_name(Dwfl_Module *module, uint64_t code_at, struct function *function)
 {
-    return fseeko(file, (off_t)offset, SEEK_SET) == 0 && fread(to, len, 1, file) == 1;
-}
+    static const char *const suffixes[] = {".cold",       ".isra.",     ".part.",
+                                           ".constprop.", ".lto_priv.", "@"};
+    GElf_Off offset;
+    GElf_Sym symbol;
+    const char *name =
+        dwfl_module_addrinfo(module, code_at, &offset, &symbol, nullptr, nullptr, nullptr);
 
-static FILE *open_mapped(const struct tracee *tracee, uint64_t at, char path[PATH_MAX],
-                         uint64_t *start)
-{
-    struct text text;
-
-    text_init(&text, path, PATH_MAX);
-    return tracee_find_file(tracee, at, &text, start) ? fopen(path, "re") : NULL;
-}
-
-static bool read_header(FILE *file, Elf64_Ehdr *header)
-{
-    return read_at(file, 0, header, sizeof(*header)) &&
-           memcmp(header->e_ident, ELFMAG, SELFMAG) == 0;
-}
-
-static bool read_section(FILE *file, const Elf64_Ehdr *header, uint32_t index, Elf64_Shdr *section)
-{
-    return index < header->e_shnum &&
-           read_at(file, header->e_shoff + index * sizeof(*section), section, sizeof(*section));
-}
-
-static bool find_symbol(FILE *file, const Elf64_Shdr *table, uint64_t at, Elf64_Sym *symbol)
-{
-    bool more = (table->sh_type == SHT_SYMTAB || table->sh_type == SHT_DYNSYM) &&
-                read_at(file, table->sh_offset, symbol, sizeof(*symbol));
-
-    for (uint64_t i = 0; more && i < table->sh_size / sizeof(*symbol); i++) {
-        if (ELF64_ST_TYPE(symbol->st_info) == STT_FUNC && at - symbol->st_value < symbol->st_size) {
-            return true;
-        }
-        more = fread(symbol, sizeof(*symbol), 1, file) == 1;
+    if (name == nullptr || GELF_ST_TYPE(symbol.st_info) != STT_FUNC || offset >= symbol.st_size) {
+        return;
     }
-    return false;
-}
+    snprintf(function->name, sizeof(function->name), "%s", name);
+    for (uint32_t i = 0; i < ARRAY_COUNT(suffixes); i++) {
+        char *suffix = strstr(function->name, suffixes[i]);
 
-static void find_name(FILE *file, const Elf64_Ehdr *header, uint64_t at, struct function *function)
-{
-    static const char *const clones[] = {".cold", ".isra.", ".part.", ".constprop.", ".lto_priv."};
-    Elf64_Shdr section;
-    Elf64_Sym symbol;
-
-    for (uint32_t i = 0; function->name[0] == 0 && read_section(file, header, i, &section); i++) {
-        if (find_symbol(file, &section, at, &symbol) &&
-            read_section(file, header, section.sh_link, &section)) {
-            (void)read_at(file, section.sh_offset + symbol.st_name, function->name,
-                          sizeof(function->name) - 1);
-        }
-    }
-    for (uint32_t i = 0; i < ARRAY_COUNT(clones); i++) {
-        char *suffix = strstr(function->name, clones[i]);
-
-        if (suffix != NULL) {
+        if (suffix != nullptr) {
             *suffix = 0;
         }
     }
 }
 
-/* The address of .eh_frame_hdr in the file; 0 if it has none. */
-static uint64_t find_table(FILE *file, const Elf64_Ehdr *header)
+/* The start of the last function at or below the address; 0 if there is none. libdw does not tell
+ * where the rules of a function begin, but .eh_frame_hdr lists those addresses in order.
+ * Source: Linux Standard Base, "Exception Frames". */
+static uint64_t find_start(Elf *file, uint64_t at)
 {
-    Elf64_Phdr segment;
+    constexpr int32_t FORMAT = 0x3b031b01; /* version 1, with relative addresses of four bytes */
+    constexpr size_t HEAD_WORDS = 3;
+    GElf_Phdr table = {};
+    const Elf_Data *data;
+    const int32_t *words;
+    uint64_t start = 0;
 
-    for (uint32_t i = 0; i < header->e_phnum && read_at(file, header->e_phoff + i * sizeof(segment),
-                                                        &segment, sizeof(segment));
-         i++) {
-        if (segment.p_type == PT_GNU_EH_FRAME) {
-            return segment.p_vaddr;
+    for (int i = 0; table.p_type != PT_GNU_EH_FRAME; i++) {
+        if (gelf_getphdr(file, i, &table) == nullptr) {
+            return 0;
         }
     }
-    return 0;
+    data = elf_getdata_rawchunk(file, (int64_t)table.p_offset, table.p_filesz, ELF_T_SWORD);
+    if (data == nullptr || data->d_size < HEAD_WORDS * sizeof(*words)) {
+        return 0;
+    }
+    words = data->d_buf;
+    for (size_t i = HEAD_WORDS; words[0] == FORMAT && i < data->d_size / sizeof(*words); i += 2) {
+        const uint64_t next = table.p_vaddr + (uint64_t)words[i];
+
+        start = next <= at ? next : start;
+    }
+    return start;
 }
 
-/* Describe the function of the frame, and go to its caller. False for code outside any file. */
-static bool leave_function(const struct tracee *tracee, struct frame *frame,
-                           struct function *function)
+static bool has_unwinding_rules(Dwfl_Module *module, uint64_t code_at)
 {
-    uint64_t start = 0;
-    Elf64_Ehdr header;
-    FILE *file;
-    bool valid;
+    Dwarf_Addr bias = 0;
+    Dwarf_CFI *table = dwfl_module_eh_cfi(module, &bias);
+    Dwarf_Frame *rules = nullptr;
+    const bool found = dwarf_cfi_addrframe(table, code_at - bias, &rules) == 0;
 
-    *function = (struct function){0};
-    file = open_mapped(tracee, frame->code_at, function->path, &start);
-    if (file == NULL) {
+    free(rules);
+    return found;
+}
+
+/* False for code outside any file. */
+static bool find_function(Dwfl *modules, uint64_t code_at, struct function *function)
+{
+    Dwfl_Module *module = dwfl_addrmodule(modules, code_at);
+    Dwarf_Addr bias = 0;
+    Dwarf_Addr end = 0;
+    Elf *file = dwfl_module_getelf(module, &bias);
+
+    if (file == nullptr) {
         return false;
     }
-    valid = read_header(file, &header);
-    if (valid) {
-        start = header.e_type == ET_DYN ? start : 0;
-        find_name(file, &header, frame->code_at - start, function);
-        function->at = unwind_step(tracee, start + find_table(file, &header), frame);
-        function->at -= function->at == 0 ? 0 : start;
+    *function =
+        (struct function){.file = basename(dwfl_module_info(module, nullptr, nullptr, &end, nullptr,
+                                                            nullptr, nullptr, nullptr))};
+    find_name(module, code_at, function);
+    if (function->name[0] == 0 && has_unwinding_rules(module, code_at)) {
+        function->at = find_start(file, code_at - bias);
     }
-    (void)fclose(file);
-    return valid;
+    return code_at < end;
+}
+
+/* ---- walking a stack ---- */
+
+struct walk {
+    const struct tracee *tracee;
+    struct frame first;
+    /* Called for each function, from the innermost one on. False ends the walk. */
+    bool (*visit)(struct walk *walk, const struct function *function);
+    struct text *text;
+    uint32_t count; /* of the functions that it has visited */
+    bool own;       /* the program itself has caused the crash */
+};
+
+static pid_t next_thread(Dwfl *, void *context, void **thread)
+{
+    const struct walk *walk = context;
+    const bool first = *thread == nullptr;
+
+    *thread = context;
+    return first ? walk->tracee->tid : 0;
+}
+
+static bool read_word(Dwfl *, Dwarf_Addr at, Dwarf_Word *word, void *context)
+{
+    const struct walk *walk = context;
+
+    return tracee_read(walk->tracee, at, word, sizeof(*word));
+}
+
+static bool set_registers(Dwfl_Thread *thread, void *context)
+{
+    constexpr int REGISTER_RBP = 6; /* in DWARF's numbers, where rsp is the next */
+    const struct walk *walk = context;
+    const Dwarf_Word registers[] = {walk->first.base_at, walk->first.stack_at};
+
+    dwfl_thread_state_register_pc(thread, walk->first.code_at);
+    return dwfl_thread_state_registers(thread, REGISTER_RBP, ARRAY_COUNT(registers), registers);
+}
+
+static int visit_frame(Dwfl_Frame *frame, void *context)
+{
+    struct walk *walk = context;
+    struct function function;
+    Dwarf_Addr code_at;
+    bool interrupted;
+
+    /* A call of abort may be the last instruction of its function. */
+    if (!dwfl_frame_pc(frame, &code_at, &interrupted) ||
+        !find_function(dwfl_thread_dwfl(dwfl_frame_thread(frame)), code_at - (interrupted ? 0 : 1),
+                       &function)) {
+        return DWARF_CB_ABORT;
+    }
+    walk->count++;
+    return walk->visit(walk, &function) ? DWARF_CB_OK : DWARF_CB_ABORT;
+}
+
+static void walk_stack(struct walk *walk)
+{
+    static const Dwfl_Thread_Callbacks callbacks = {.next_thread = next_thread,
+                                                    .memory_read = read_word,
+                                                    .set_initial_registers = set_registers};
+    const pid_t tid = walk->tracee->tid;
+    Dwfl *modules = modules_of(walk->tracee);
+
+    if (modules != nullptr && dwfl_attach_state(modules, nullptr, tid, &callbacks, walk)) {
+        (void)dwfl_getthread_frames(modules, tid, visit_frame, walk);
+    }
+    dwfl_end(modules);
 }
 
 static bool begins_with_any(const char *name, const char *const *starts)
@@ -144,118 +240,102 @@ static bool is_of_runtime(const struct function *function)
                                         "_ZSt", "_ZN3std",  "_ZN4core", "_ZN11__sanitizer",
                                         NULL};
 
-    return begins_with_any(basename(function->path), files) ||
-           begins_with_any(function->name, names) || raises(function->name);
+    return begins_with_any(function->file, files) || begins_with_any(function->name, names) ||
+           raises(function->name);
+}
+
+static bool visit_for_crash(struct walk *walk, const struct function *function)
+{
+    walk->own = walk->own || raises(function->name);
+    if (is_of_runtime(function)) {
+        return walk->count < FRAMES_MAX;
+    }
+    if (walk->own && function->name[0] != 0) {
+        text_str(walk->text, function->name);
+    } else if (walk->own && function->at != 0) {
+        text_format(walk->text, "%s+0x%llx", function->file, (unsigned long long)function->at);
+    }
+    return false;
 }
 
 void symbols_put_crash(const struct tracee *tracee, struct text *text)
 {
-    struct frame frame = tracee->crash.frame;
-    bool own = !tracee->crash.sent; /* a signal from elsewhere can arrive in any function */
-    struct function function;
+    /* A signal from elsewhere can arrive in any function. */
+    struct walk walk = {.tracee = tracee,
+                        .first = tracee->crash.frame,
+                        .visit = visit_for_crash,
+                        .text = text,
+                        .own = !tracee->crash.sent};
 
-    if (frame.code_at == 0 &&
-        tracee_read(tracee, frame.stack_at, &frame.code_at, sizeof(uint64_t))) {
-        frame.stack_at += sizeof(uint64_t); /* it has called a null pointer */
+    if (walk.first.code_at == 0 &&
+        tracee_read(tracee, walk.first.stack_at, &walk.first.code_at, sizeof(uint64_t))) {
+        walk.first.stack_at += sizeof(uint64_t); /* it has called a null pointer */
     }
-    for (uint32_t i = 0; i < FRAMES_MAX && leave_function(tracee, &frame, &function); i++) {
-        own = own || raises(function.name);
-        if (is_of_runtime(&function)) {
-            continue;
-        }
-        if (own && function.name[0] != 0) {
-            text_str(text, function.name);
-        } else if (own && function.at != 0) {
-            text_format(text, "%s+0x%llx", basename(function.path),
-                        (unsigned long long)function.at);
-        }
-        return;
+    walk_stack(&walk);
+}
+
+static bool visit_for_stack(struct walk *walk, const struct function *function)
+{
+    if (function->name[0] != 0) {
+        demangle_put(walk->text, function->name);
+        text_format(walk->text, " (%s)\n", function->file);
+    } else if (function->at != 0) {
+        text_format(walk->text, "%s+0x%llx\n", function->file, (unsigned long long)function->at);
+    } else {
+        text_format(walk->text, "an unknown function (%s)\n", function->file);
     }
+    return walk->count < STACK_FRAMES_MAX;
 }
 
 void tracee_put_stack(struct tracee *tracee, struct text *text)
 {
     const struct user_regs_struct *r = &tracee->registers;
-    struct function function;
-    struct frame frame;
-    uint32_t count = 0;
+    struct walk walk = {.tracee = tracee, .visit = visit_for_stack, .text = text};
 
     if (!tracee_hold(tracee)) {
         return;
     }
-    frame = (struct frame){r->rip, r->rsp, r->rbp};
-    for (; count < STACK_FRAMES_MAX && leave_function(tracee, &frame, &function); count++) {
-        if (function.name[0] != 0) {
-            demangle_put(text, function.name);
-            text_format(text, " (%s)\n", basename(function.path));
-        } else if (function.at != 0) {
-            text_format(text, "%s+0x%llx\n", basename(function.path),
-                        (unsigned long long)function.at);
-        } else {
-            text_format(text, "an unknown function (%s)\n", basename(function.path));
-        }
-    }
-    text_str(text, count == 0 ? "generated code\n" : count == STACK_FRAMES_MAX ? "...\n" : "");
+    walk.first = (struct frame){r->rip, r->rsp, r->rbp};
+    walk_stack(&walk);
+    text_str(text, walk.count == 0                  ? "generated code\n"
+                   : walk.count == STACK_FRAMES_MAX ? "...\n"
+                                                    : "");
 }
 
 /* ---- recognising a runtime ---- */
 
-/* The caller frees the result, which ends with a zero. NULL on failure. */
-static char *load_strings(FILE *file, const Elf64_Shdr *section)
+struct search {
+    const char *name;
+    uint64_t found;
+};
+
+static int search_module(Dwfl_Module *module, void **, const char *, Dwarf_Addr, void *context)
 {
-    char *strings = section->sh_size < UINT32_MAX ? calloc(1, section->sh_size + 1) : NULL;
+    struct search *search = context;
+    const int count = dwfl_module_getsymtab(module);
 
-    if (strings != NULL) {
-        (void)read_at(file, section->sh_offset, strings, section->sh_size);
-    }
-    return strings;
-}
+    for (int i = MAX(0, dwfl_module_getsymtab_first_global(module)); i < count; i++) {
+        GElf_Sym symbol;
+        GElf_Addr at;
+        const char *name =
+            dwfl_module_getsym_info(module, i, &symbol, &at, nullptr, nullptr, nullptr);
 
-/* `start` is where the file is mapped. */
-static uint64_t find_export(FILE *file, uint64_t start, const char *name)
-{
-    Elf64_Ehdr header;
-    Elf64_Shdr table = {0};
-    Elf64_Shdr names;
-    Elf64_Sym symbol;
-    uint64_t found = 0;
-    char *strings;
-    bool more = read_header(file, &header);
-
-    for (uint32_t i = 0; more && table.sh_type != SHT_DYNSYM; i++) {
-        more = read_section(file, &header, i, &table);
-    }
-    if (!more || !read_section(file, &header, table.sh_link, &names)) {
-        return 0;
-    }
-    strings = load_strings(file, &names);
-    more = strings != NULL && read_at(file, table.sh_offset, &symbol, sizeof(symbol));
-    for (uint64_t i = 0; more && found == 0 && i < table.sh_size / sizeof(symbol); i++) {
-        if (symbol.st_shndx != SHN_UNDEF && symbol.st_name < names.sh_size &&
-            strcmp(strings + symbol.st_name, name) == 0) {
-            found = symbol.st_value + (header.e_type == ET_DYN ? start : 0);
+        if (name != nullptr && symbol.st_shndx != SHN_UNDEF && strcmp(name, search->name) == 0) {
+            search->found = at;
+            return DWARF_CB_ABORT;
         }
-        more = fread(&symbol, sizeof(symbol), 1, file) == 1;
     }
-    free(strings);
-    return found;
+    return DWARF_CB_OK;
 }
 
 uint64_t tracee_find_function(const struct tracee *tracee, const char *name)
 {
-    uint64_t found = 0;
+    struct search search = {.name = name};
+    Dwfl *modules = modules_of(tracee);
 
-    for (uint64_t at = 0; found == 0 && (at = tracee_next_code(tracee, at)) != 0;) {
-        char path[PATH_MAX];
-        uint64_t start = 0;
-        FILE *file = open_mapped(tracee, at, path, &start);
-
-        if (file != NULL) {
-            found = find_export(file, start, name);
-            (void)fclose(file);
-        }
-    }
-    return found;
+    (void)dwfl_getmodules(modules, search_module, &search, 0);
+    dwfl_end(modules);
+    return search.found;
 }
 
 /* Go's linker puts a note with the build ID (type 4, owner "Go") into the first page. */

@@ -48,50 +48,6 @@ static FILE *open_maps(const struct tracee *tracee)
     return fopen(path, "re");
 }
 
-bool tracee_find_file(const struct tracee *tracee, uint64_t at, struct text *path, uint64_t *start)
-{
-    FILE *maps = open_maps(tracee);
-    struct tracee_mapping mapping = {0};
-    const char *name = NULL;
-    uint64_t inode = 0;
-    char *line = NULL;
-    size_t capacity = 0;
-
-    if (maps == NULL) {
-        return false;
-    }
-    while (mapping.end <= at && getline(&line, &capacity, maps) > 0) {
-        (void)mapping_parse(line, &mapping);
-        *start = mapping.inode != inode ? mapping.start : *start;
-        inode = mapping.inode;
-        name = mapping.start <= at && at < mapping.end ? strchr(line, '/') : NULL;
-    }
-    if (name != NULL) {
-        text_format(path, "/proc/%d/root%.*s", (int)tracee->tid, (int)strcspn(name, "\n"), name);
-    }
-    free(line);
-    (void)fclose(maps);
-    return path->len > 0;
-}
-
-uint64_t tracee_next_code(const struct tracee *tracee, uint64_t after)
-{
-    FILE *maps = open_maps(tracee);
-    uint64_t start = 0;
-    char *line = NULL;
-    size_t capacity = 0;
-
-    if (maps == NULL) {
-        return 0;
-    }
-    while (start <= after && getline(&line, &capacity, maps) > 0) {
-        start = line[strcspn(line, " ") + 3] == 'x' ? strtoull(line, NULL, 16) : 0;
-    }
-    free(line);
-    (void)fclose(maps);
-    return start > after ? start : 0;
-}
-
 bool tracee_find_shared(const struct tracee *tracee, uint64_t from, uint64_t end,
                         struct tracee_mapping *mapping)
 {
