@@ -125,7 +125,7 @@ echo admin.serverAddress=0.0.0.0 >>kept/zoo.cfg
 ! opens_ruok || complain 'ruok replaces a setting of the admin port'
 
 # It serves, with the words that were asked for, and is healthy by the check of the image.
-read -r port admin < <(/usr/bin/python3 "$source/tests/support/ports.py" 2 | tr '\n' ' ')
+read -r port admin < <(python3 "$source/tests/support/ports.py" 2 | tr '\n' ' ')
 serve() {
     rm -f out err
     enter ZOO_SERVERS="server.1=localhost:2888:3888;$port" ZOO_4LW_COMMANDS_WHITELIST='*' JVMFLAGS='-Xmx1g -Dzookeeper.minSessionTimeout=77' \
@@ -160,7 +160,7 @@ wait $pid
 pid=
 
 # An ensemble for tests in a container, as docs/simulate/test-server.md starts it.
-base=$(/usr/bin/python3 "$source/tests/support/ports.py" --in-a-row 4)
+base=$(python3 "$source/tests/support/ports.py" --in-a-row 4)
 rm -f out err
 enter -- "$TERRARIUM" test-server --host localhost --control "$base" --port-base $((base + 1)) >out 2>err &
 pid=$!

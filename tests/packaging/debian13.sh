@@ -49,7 +49,7 @@ for program in build/terrarium 'qemu-aarch64 build-arm64/terrarium'; do
     echo "debian13: $program: $(wc -l <"$root/expected") scenarios as here"
 done
 
-port=$(/usr/bin/python3 tests/support/ports.py)
+port=$(python3 tests/support/ports.py)
 run "cd /terrarium; rm -rf /data
 printf 'dataDir=/data\nclientPort=$port\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n' >/zoo.cfg
 qemu-aarch64 build-arm64/terrarium server /zoo.cfg >/server.log 2>&1 &

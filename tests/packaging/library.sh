@@ -18,7 +18,7 @@ export PATH="$prefix/bin:$PATH" PKG_CONFIG_PATH="$prefix/lib/pkgconfig" CMAKE_PR
 cd "$work" || exit 70
 
 # --- the C part of the how-to; tests/wide/sdk.sh runs the rest. TERRARIUM is the program here, and a repository below. ---
-TERRARIUM=$prefix/bin/terrarium env -u CMAKE_PREFIX_PATH /usr/bin/python3 "$source/tests/packaging/play_page.py" \
+TERRARIUM=$prefix/bin/terrarium env -u CMAKE_PREFIX_PATH python3 "$source/tests/packaging/play_page.py" \
     "$source/docs/how-to/test-your-protocol.md" 'In Python, Go or Java' || complain 'the output differs from test-your-protocol.md'
 
 # --- TERRARIUM selects an installation that is not on PATH ---
@@ -29,7 +29,7 @@ grep -q "^terrarium-sim_DIR:PATH=$prefix/" elsewhere/build/CMakeCache.txt || com
 
 # --- in a web page ---
 if [ -n "$whole" ]; then
-    (mkdir page && cd page && /usr/bin/python3 "$source/tests/packaging/play_page.py" "$source/sim/browser/README.md" &&
+    (mkdir page && cd page && python3 "$source/tests/packaging/play_page.py" "$source/sim/browser/README.md" &&
         grep -A 1 'id="simulator"' lock/lock.html | tail -n 1 | base64 -d | gunzip | cmp - lock/lock.wasm) ||
         complain 'the page about browsers shows something else'
 fi

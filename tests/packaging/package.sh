@@ -18,7 +18,7 @@ grep -qx 'admin.serverAddress=127.0.0.1' "$work/unpacked/etc/terrarium/zoo.cfg" 
 
 # serve ROOT: does the program in that directory serve, with the configuration of the package, except for ports and paths?
 serve() {
-    port=$(/usr/bin/python3 tests/support/ports.py)
+    port=$(python3 tests/support/ports.py)
     sed "s|^dataDir=.*|dataDir=$work/data|; s|^clientPort=.*|clientPort=$port|" "$1/etc/terrarium/zoo.cfg" >"$work/zoo.cfg"
     echo 'admin.enableServer=false' >>"$work/zoo.cfg"
     "$1/usr/bin/terrarium" server "$work/zoo.cfg" >"$work/log" 2>&1 &

@@ -101,8 +101,8 @@ for language in "$@"; do
         (cd lease/c && compiled_guests)
         ;;
     python)
-        with_each_library lease/python terrarium_sim.py check_guest /usr/bin/python3 lease.py
-        with_each_library testing/python terrarium_zk.py /usr/bin/python3 -m pytest -q test_client_bugs.py
+        with_each_library lease/python terrarium_sim.py check_guest python3 lease.py
+        with_each_library testing/python terrarium_zk.py python3 -m pytest -q test_client_bugs.py
         ;;
     go)
         with_each_library lease/go terrasim/terrasim.go go_guest

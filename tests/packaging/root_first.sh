@@ -16,7 +16,7 @@ trap 'bin/zkServer.sh stop >/dev/null 2>&1; rm -rf "$work"' EXIT
 
 cp -r "$source/bin" .
 mkdir conf
-port=$(/usr/bin/python3 "$source/tests/support/ports.py")
+port=$(python3 "$source/tests/support/ports.py")
 printf 'dataDir=%s/data/of-server\ndataLogDir=%s/logged\nclientPort=%s\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n' \
     "$work" "$work" "$port" >conf/zoo.cfg
 chown -R nobody:nogroup "$work"
