@@ -4,7 +4,7 @@
 set -eu
 cd "$(dirname "$0")/../.."
 . tests/support/lib.sh
-command -v node >/dev/null || { echo 'there is no node on this machine (Debian: nodejs)'; exit 77; }
+command -v node >/dev/null || { echo 'there is no node on this machine'; exit 77; }
 [ -e "$1/terrarium.wasm" ] || { echo "there is no $1/terrarium.wasm (Debian: clang-22 llvm-22 lld-22 wasi-libc libclang-rt-22-dev-wasm32)"; exit 77; }
 make_work
 

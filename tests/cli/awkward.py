@@ -26,7 +26,7 @@ try:
     from kazoo.client import KazooClient
     logging.getLogger("kazoo").setLevel(logging.CRITICAL)
 except ImportError:
-    cannot_run("the Python module kazoo", "python3-kazoo")
+    cannot_run("the Python module kazoo")
 
 MARK = "was-run"  # a file that exists if a string was executed
 PRINTABLE = ["`touch was-run`", "$(touch was-run); $HOME", "|touch was-run;", "it's \"quoted\" \\", "\\\"`touch was-run`",

@@ -152,8 +152,8 @@ def idle_systems():
     expect('run --strict ' + scenario('# Must fail: agreement.; within 1s expect leader ready'), 2, 'must fail')
     Path('echo.py').write_text(ECHO)
     file = scenario('cluster maelstrom workload=echo nodes=1; workload clients=1 every=100ms; run 9s')
-    expect(f"run --strict {file} --program 'node=/usr/bin/python3 -S echo.py 6'", 2, 'stopped answering')
-    expect(f"run --strict {file} --program 'node=/usr/bin/python3 -S echo.py 999'", 0)
+    expect(f"run --strict {file} --program 'node={sys.executable} -S echo.py 6'", 2, 'stopped answering')
+    expect(f"run --strict {file} --program 'node={sys.executable} -S echo.py 999'", 0)
 
 
 def repeated_lines():

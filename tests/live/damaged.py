@@ -16,7 +16,7 @@ try:
     from kazoo.handlers.threading import KazooTimeoutError
     logging.getLogger('kazoo').setLevel(logging.CRITICAL)  # of every connection that it tries
 except ImportError:
-    cannot_run('the Python module kazoo', 'python3-kazoo')
+    cannot_run('the Python module kazoo')
 
 WRITES = 200
 SILENCE_S = 5

@@ -41,7 +41,7 @@ try:
     from kazoo.client import KazooClient
     from kazoo.exceptions import ConnectionLoss, KazooException, SessionExpiredError
 except ImportError:
-    cannot_run('the Python module kazoo', 'python3-kazoo')
+    cannot_run('the Python module kazoo')
 
 PROGRAM = os.path.realpath(os.environ.get('TERRARIUM', ROOT + '/build/terrarium-server'))
 SOURCE = ROOT + '/tests/live/clients/failover_client'

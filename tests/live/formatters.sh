@@ -2,7 +2,7 @@
 # Tests that Apache's tools and servers read Terrarium's files, and the reverse. usage: formatters.sh [PROGRAM]
 # APACHE_JARS names a directory with an Apache release to use instead of Debian's.
 #
-# Requires java, python3-kazoo, Debian's libzookeeper-java, libcommons-cli-java and libslf4j-java, and the dependencies of an
+# Requires java, kazoo, Debian's libzookeeper-java, libcommons-cli-java and libslf4j-java, and the dependencies of an
 # Apache server. If one is missing, the exit code is 77.
 set -u
 cd "$(dirname "$0")/../.." || exit 70

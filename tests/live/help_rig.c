@@ -385,7 +385,7 @@ bool rig_has_kazoo(void)
     if (system("python3 -c 'import kazoo' 2>/dev/null") == 0) {
         return true;
     }
-    printf("skipped: the tests with kazoo, which is not installed (Debian: python3-kazoo)\n");
+    printf("skipped: the tests with kazoo, which is not installed (run ./dev packages)\n");
     fflush(stdout);
     return false;
 }

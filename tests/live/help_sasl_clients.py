@@ -25,7 +25,7 @@ try:
     from kazoo.client import KazooClient
     from kazoo.security import CREATOR_ALL_ACL, make_acl
 except ImportError as error:
-    cannot_run(f'the Python module {error.name}', 'python3-kazoo python3-pure-sasl python3-kerberos')
+    cannot_run(f'the Python module {error.name}')
 
 REFUSED = 'refused'
 ENDLESS = 'endless login'

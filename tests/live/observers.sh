@@ -1,6 +1,6 @@
 #!/bin/sh
 # Tests Terrarium followers as observer masters for Apache observers, and the reverse. usage: observers.sh [PROGRAM]
-# Needs python3-kazoo, java and Debian's zookeeper; without them the exit code is 77.
+# Needs kazoo, java and Debian's zookeeper; without them the exit code is 77.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
 . tests/support/lib.sh

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Reconfigures a running ensemble with a third-party client. usage: reconfig.sh [PROGRAM]
-# Needs python3-kazoo; without it the exit code is 77.
+# Needs kazoo; without it the exit code is 77.
 set -u
 cd "$(dirname "$0")/../.." || exit 70
 . tests/support/lib.sh

@@ -22,7 +22,7 @@ try:
     from kazoo.handlers.threading import KazooTimeoutError
     logging.getLogger('kazoo').setLevel(logging.CRITICAL)  # of every connection that it tries
 except ImportError:
-    cannot_run('the Python module kazoo', 'python3-kazoo')
+    cannot_run('the Python module kazoo')
 RELEASE = os.environ.get('TERRARIUM_RELEASE')
 if not RELEASE and class_path() is None:
     cannot_run("Apache's server", 'default-jre-headless libzookeeper-java')

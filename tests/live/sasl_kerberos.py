@@ -26,7 +26,7 @@ from support.raw_client import RawClient
 try:
     import kerberos
 except ImportError:
-    cannot_run("the module kerberos", "python3-kerberos")
+    cannot_run("the module kerberos")
 
 SERVICE = "zookeeper/localhost"
 PEER = "zkquorum/localhost"

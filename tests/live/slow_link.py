@@ -20,7 +20,7 @@ from support.ports import free_ports
 try:
     from kazoo.client import KazooClient
 except ImportError:
-    cannot_run('the Python module kazoo', 'python3-kazoo')
+    cannot_run('the Python module kazoo')
 
 READS, SIZE, BYTES_PER_S = 40, 50000, 75000
 CLIENTS = ROOT + '/tests/live/clients/'

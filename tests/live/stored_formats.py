@@ -15,7 +15,7 @@ try:
     from kazoo.client import KazooClient
     logging.getLogger('kazoo').setLevel(logging.CRITICAL)
 except ImportError:
-    cannot_run('the Python module kazoo', 'python3-kazoo')
+    cannot_run('the Python module kazoo')
 
 ARCHIVES = sorted(Path(ROOT, 'tests/vectors/formats').glob('*.tar.xz'))
 # The TTL znode and the container must outlive the test, whatever the date.

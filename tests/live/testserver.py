@@ -27,7 +27,7 @@ try:
     from kazoo.security import make_acl, make_digest_acl
     logging.getLogger("kazoo").setLevel(logging.CRITICAL)  # of every connection that breaks
 except ImportError:
-    cannot_run("the Python module kazoo", "python3-kazoo")
+    cannot_run("the Python module kazoo")
 
 
 def raises(kind, call, *arguments, **options):

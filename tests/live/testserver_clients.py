@@ -20,7 +20,7 @@ try:
     from kazoo.exceptions import BadVersionError, RolledBackError, RuntimeInconsistency
     logging.getLogger("kazoo").setLevel(logging.CRITICAL)
 except ImportError:
-    cannot_run("the Python module kazoo", "python3-kazoo")
+    cannot_run("the Python module kazoo")
 
 ANY_VERSION = struct.pack(">i", -1)
 NODE_EXISTS, NO_AUTH, NO_NODE = -110, -102, -101

@@ -6,6 +6,7 @@ As a program, it compiles the examples' processes into the current folder, and p
 import json
 import re
 import subprocess
+import sys
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -43,7 +44,7 @@ def read_cells():
             case = Case(table, tuple(words), example, int(code), wanted)
             for word in words:
                 cells.setdefault((table, word), {}).update(dict.fromkeys(kinds if names == 'all' else names.split(), case))
-    paths = {'TESTS': ROOT + '/tests', 'PIPE': str(HERE / 'beat_guest.py')}
+    paths = {'INTERPRETER': sys.executable, 'TESTS': ROOT + '/tests', 'PIPE': str(HERE / 'beat_guest.py')}
     return {kind: {**paths, **variables} for kind, variables in kinds.items()}, cells
 
 

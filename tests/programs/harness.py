@@ -13,7 +13,8 @@ from support.checks import ROOT, Failure, run_checks
 PROGRAM = os.path.realpath(sys.argv[1])
 HERE = Path(ROOT, 'tests/programs')
 LONG = 'TERRARIUM_LONG' in os.environ
-PYTHON = '/usr/bin/python3'
+PYTHON = sys.executable
+DEBIAN_PYTHON = '/usr/bin/python3'
 JAVA = 'java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData'
 
 

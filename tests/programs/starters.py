@@ -10,7 +10,7 @@ import shutil
 import zlib
 from pathlib import Path
 
-from harness import LONG, PROGRAM, PYTHON, execute, main
+from harness import DEBIAN_PYTHON, LONG, PROGRAM, execute, main
 from support.checks import ROOT, check, expect, expect_text
 
 NOBODY = 65534
@@ -23,7 +23,7 @@ def shell(command, code=0):
         return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 
     before = cpu_seconds()
-    environment = {'PATH': f'{Path("../prefix/bin").resolve()}:/usr/bin:/bin', 'PYTHON': PYTHON}
+    environment = {'PATH': f'{Path("../prefix/bin").resolve()}:/usr/bin:/bin', 'PYTHON': DEBIAN_PYTHON}
     return execute('sh', '-c', command, code=code, env=environment, **USER), cpu_seconds() - before
 
 
@@ -75,10 +75,10 @@ def redirection():
 
 
 def kazoo():
-    home, app = start('kazoo'), f'{PYTHON} worker.py {{hosts}}'
+    home, app = start('kazoo'), f'{DEBIAN_PYTHON} worker.py {{hosts}}'
     follow('kazoo', app, 200 if LONG else 4)
     output, _ = shell(f'cd worker && terrarium sim run scenarios/fenced.scn --program app="{app} --store store1" '
-                      f'--program store="{PYTHON} store.py"', code=1)
+                      f'--program store="{DEBIAN_PYTHON} store.py"', code=1)
     expect_text('a store that does not check tokens', output, 'store1 has printed 0 after store1 printed 1')
     Path('minute.scn').write_text(''.join(f'client c{i} program=app\n' for i in (1, 2, 3)) + 'run 60s\n')
     _, seconds = shell(f'cd worker && terrarium sim run ../minute.scn --program app="{app}"')
@@ -159,7 +159,7 @@ def loop():
     install('servers')
     shell('terrarium sim new db --service kv')
     Path('shims').mkdir()
-    Path('shims/python3').write_text(f'#!/bin/sh\n: >{Path.cwd()}/asked && exec /usr/bin/python3 "$@"\n')
+    Path('shims/python3').write_text(f'#!/bin/sh\n: >{Path.cwd()}/asked && exec {DEBIAN_PYTHON} "$@"\n')
     Path('shims/python3').chmod(0o755)
     make = f'PATH={Path.cwd()}/shims:$PATH make -C db'
     output, _ = shell(f'{make} test', code=2)

@@ -10,11 +10,10 @@ import os
 import re
 import shlex
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
-from harness import HERE, PYTHON, execute, main, printed, sim
+from harness import DEBIAN_PYTHON, HERE, execute, main, printed, sim
 from support.checks import ROOT, cannot_run, check
 
 TEST_SECONDS = 100
@@ -40,10 +39,11 @@ NAMED = r'c1 uses (.*?), which the simulator|probed in vain for (.*?);|c1 has (a
 def python_with(module):
     """Debian leaves out the tests of sqlite3, which a CPython built from its source has."""
     code = f'import importlib.util, sys; print(sys.executable if importlib.util.find_spec("test.{module}") else "")'
-    for python in PYTHON, 'python3', f'python3.{sys.version_info.minor}':
+    name = os.path.basename(os.path.realpath(DEBIAN_PYTHON))
+    for python in DEBIAN_PYTHON, 'python3', name:
         if found := execute(python, '-c', code).strip():
             return found
-    cannot_run(f'a python3 with test.{module}', f'libpython3.{sys.version_info.minor}-testsuite')
+    cannot_run(f'a python3 with test.{module}', f'lib{name}-testsuite')
 
 
 class CPython:

@@ -79,8 +79,10 @@ def run_checks(checks: Iterable[Callable[..., object]], *arguments: object) -> N
     check(not failed, ', '.join(failed))
 
 
-def cannot_run(what: str, package: str) -> NoReturn:
-    print(f'cannot run here: {what} is missing (Debian: apt-get install {package})')
+def cannot_run(what: str, package: str = '') -> NoReturn:
+    """Without a Debian package, `what` comes from requirements.txt."""
+    remedy = f'Debian: apt-get install {package}' if package else './dev packages installs it'
+    print(f'cannot run here: {what} is missing ({remedy})')
     sys.exit(77)
 
 

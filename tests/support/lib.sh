@@ -75,7 +75,7 @@ make_work_on_disk() {
 
 # missing WHAT PACKAGES: skips the test.
 missing() {
-    echo "$test_name: cannot run here: $1 is missing (Debian: apt-get install $2)"
+    echo "$test_name: cannot run here: $1 is missing (${2:+Debian: apt-get install }${2:-run ./dev packages})"
     exit 77
 }
 
@@ -88,10 +88,10 @@ need_program() {
 # need_kazoo: sets `python` to an interpreter that has kazoo.
 need_kazoo() {
     python=python3
-    $python -c 'import kazoo' 2>/dev/null || missing 'the Python module kazoo' python3-kazoo
+    $python -c 'import kazoo' 2>/dev/null || missing 'the Python module kazoo'
 }
 
 need_apache() {
-    command -v java >/dev/null || missing java 'default-jre-headless libzookeeper-java'
+    command -v java >/dev/null || missing java
     [ -f /usr/share/java/zookeeper.jar ] || missing /usr/share/java/zookeeper.jar libzookeeper-java
 }

@@ -38,7 +38,7 @@ within 1s expect w1 is acknowledged
 END_OF_SCENARIO
 view markup "$place/markup.scn"
 printf '%s\n' 'cluster programs nodes=2' 'run 200ms' >"$place/contents.scn"
-view contents "$place/contents.scn" --program 'node=/usr/bin/python3 -IS tests/programs/clients/talker.py {name}'
+view contents "$place/contents.scn" --program 'node=python3 -IS tests/programs/clients/talker.py {name}'
 view partition scenarios/cap/minority_leader.scn
 view lock scenarios/recipes/lock_taken_twice.scn
 view registry scenarios/recipes/registry.scn
