@@ -4,10 +4,15 @@
 FROM debian:12 AS build
 ENV DEBIAN_FRONTEND=noninteractive
 RUN apt-get update && apt-get install -y --no-install-recommends \
-        gcc libc6-dev cmake ninja-build pkg-config dpkg-dev file git libxxhash-dev libdeflate-dev zlib1g-dev \
-        libssl-dev libuv1-dev libmicrohttpd-dev libedit-dev libjemalloc-dev libkrb5-dev libraft-dev \
-        python3 clang llvm lld wasi-libc libclang-rt-dev-wasm32 && \
+        ca-certificates binutils libc6-dev ninja-build pkg-config dpkg-dev file git libxxhash-dev libdeflate-dev zlib1g-dev \
+        libssl-dev libuv1-dev libmicrohttpd-dev libedit-dev libdw-dev libjemalloc-dev libkrb5-dev libraft-dev \
+        clang-22 llvm-22 lld-22 wasi-libc libclang-rt-22-dev-wasm32 && \
     rm -rf /var/lib/apt/lists/*
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY .python-version /source/
+COPY tools/install_toolchain /source/tools/
+RUN /source/tools/install_toolchain /opt/toolchain
+ENV PATH=/opt/toolchain/bin:$PATH
 WORKDIR /source
 COPY . .
 RUN cmake --preset profile -DTERRARIUM_TESTS=OFF && cmake --build --preset profile && \
@@ -41,7 +46,8 @@ CMD ["zkServer.sh", "start-foreground"]
 
 FROM server AS simulator
 COPY --from=build /package/terrarium_*.deb /tmp/
-RUN dpkg -i /tmp/terrarium_*.deb && rm /tmp/terrarium_*.deb
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/terrarium_*.deb && \
+    rm -rf /var/lib/apt/lists/* /tmp/terrarium_*.deb
 
 # The last stage is the default.
 FROM server

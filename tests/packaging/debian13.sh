@@ -1,7 +1,7 @@
 #!/bin/sh
-# Tests a different compiler, newer libraries and a different CPU. Plain CMake builds the committed tree in a Debian 13
-# (debootstrap), both natively and for arm64, which runs under qemu. Both builds must give each scenario the same fingerprint
-# as build/, and an arm64 server must serve clients. Requires root; takes 10 minutes on two cores.
+# Tests a different compiler, newer libraries and a different CPU. Plain CMake and clang build the committed tree in a
+# Debian 13 (debootstrap), both natively and for arm64, which runs under qemu. Both builds must give each scenario the same fingerprint
+# as build/, and an arm64 server must serve clients. Requires root and micromamba; takes 10 minutes on two cores.
 # usage: debian13.sh [ROOT]; the directory ROOT is kept and reused.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -20,22 +20,26 @@ libraries='libxxhash-dev libdeflate-dev zlib1g-dev libssl-dev libuv1-dev libmicr
 if [ ! -d "$root/etc/apt" ]; then
     debootstrap --variant=minbase trixie "$root" "${MIRROR:-http://deb.debian.org/debian}"
     chmod 755 "$root"
+    DESTDIR=$root tools/install_toolchain /opt/toolchain
+    ln -s /opt/toolchain/bin/cmake "$root/usr/local/bin/"
+    ln -s /usr/bin/clang-22 "$root/usr/local/bin/aarch64-linux-gnu-clang" # the name selects the target
 fi
 cp /etc/resolv.conf /etc/hosts "$root/etc/"
 mountpoint -q "$root/proc" || mount -t proc proc "$root/proc"
 run "dpkg --add-architecture arm64; apt-get update -qq
-apt-get install -y -qq --no-install-recommends gcc make cmake pkg-config gcc-aarch64-linux-gnu qemu-user libc6-dev libc6-dev:arm64 \
+apt-get install -y -qq --no-install-recommends clang-22 make pkg-config binutils binutils-aarch64-linux-gnu libgcc-14-dev:arm64 \
+    qemu-user libdw-dev libc6-dev libc6-dev:arm64 \
     $libraries $(echo "$libraries" | sed 's/\([^ ]\)\( \|$\)/\1:arm64\2/g')"
 rm -rf "$root/terrarium"
 mkdir "$root/terrarium"
 git archive HEAD | tar -x -C "$root/terrarium"
 run 'cd /terrarium
-cmake -B build -DTERRARIUM_TESTS=OFF
+cmake -B build -DTERRARIUM_TESTS=OFF -DCMAKE_C_COMPILER=clang-22
 cmake --build build --target installed -j "$(nproc)"
 cmake --install build >/dev/null
 export PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig
 cmake -B build-arm64 -DTERRARIUM_TESTS=OFF -DTERRARIUM_LTO=OFF -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 \
-    -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc
+    -DCMAKE_C_COMPILER=aarch64-linux-gnu-clang
 cmake --build build-arm64 --target installed -j "$(nproc)"'
 
 # Name, verdict and fingerprint of each scenario; libraft is not installed there.

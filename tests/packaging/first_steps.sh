@@ -7,8 +7,12 @@ cd "$(dirname "$0")/../.."
 make_work
 expect() { expect_output "$@" || exit 1; }
 
-./dev demo
-./dev test
+timed() { # COMMAND...
+    TIMEFORMAT="first_steps: $* took %0R s, with %0U s of user and %0S s of system CPU time" bash -c 'time "$@"' bash "$@"
+}
+
+timed ./dev demo
+timed ./dev test
 suggested=$(./dev demo | sed -n 's/.* sim run //p')
 expect 1 VIOLATED build/terrarium sim run "$suggested"
 

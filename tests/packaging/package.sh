@@ -42,10 +42,14 @@ else
 fi
 
 file "$work/unpacked/usr/bin/terrarium" | grep -q ', stripped' || complain 'the server is not stripped'
-# The Dockerfile adds the simulator's package without apt.
-libraries() { dpkg-deb -f "$1" Depends | tr ',' '\n' | grep -o 'lib[^ ]*' | sort; }
-[ "$(libraries "$simulator")" = "$(libraries "$package")" ] || complain "the simulator needs other libraries: $(libraries "$simulator")"
+! dpkg-deb -f "$package" Depends | grep -q libdw || complain "the server needs the simulator's libraries"
 dpkg-deb -x "$simulator" "$work/unpacked"
+# A compiler outside /usr must leave no trace: a user's machine does not have its folder.
+compiler=$(realpath "$(dirname "$(gcc -print-libgcc-file-name)")/../../../..")
+[ "$compiler" = /usr ] || ! grep -rlF "$compiler/" "$work/unpacked" || complain "these files refer to $compiler"
+for program in "$work"/unpacked/usr/bin/terrarium "$work"/unpacked/usr/libexec/terrarium/*; do
+    ! readelf -d "$program" | grep -E 'RPATH|RUNPATH' || complain "$program searches for libraries in a folder of its own"
+done
 tests/packaging/container.sh "$work/unpacked/usr/bin/terrarium" . || complain 'the container'
 tests/packaging/pages.sh "$work/unpacked/usr" || complain 'the web pages'
 [ $failed = 0 ] && echo 'package: both packages are good'
