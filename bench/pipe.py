@@ -45,7 +45,7 @@ def main() -> None:
     results: dict[str, list[tuple[int, float, float]]] = {"json": [], "binary": []}
     with tempfile.TemporaryDirectory() as work:
         guest = os.path.join(work, "etcd-raft")
-        subprocess.run([ROOT / "tools/recent_go", "build", "-o", guest], cwd=ROOT / "examples/etcd-raft", check=True)
+        subprocess.run(["go", "build", "-o", guest], cwd=ROOT / "examples/etcd-raft", check=True)
         for _ in range(rounds):
             for framing, found in results.items():
                 found.append(measure(program, guest, framing, worlds))

@@ -4,7 +4,7 @@ import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 
-from binaries import GO, Binaries, run_tool
+from binaries import Binaries, run_tool
 from catalogue import ROOT, Edit
 
 HERE = Path(__file__).resolve().parent
@@ -12,7 +12,7 @@ SYSTEMS = HERE / "systems"
 PROGRAMS = SYSTEMS / "store.programs"
 COMPILERS = {
     ".c": ["cc", "-O2", "-pthread"],
-    ".go": [str(GO), "build", "-trimpath", "-ldflags=-s -w"],
+    ".go": ["go", "build", "-trimpath", "-ldflags=-s -w"],
     ".rs": ["rustc", "--edition=2021", "-Copt-level=1", "-Cstrip=debuginfo"],
 }
 Edits = tuple[Edit, ...]

@@ -17,7 +17,6 @@ from catalogue import HERE, ROOT, BenchmarkError, Bug, Edit, Releases
 
 EXAMPLE = ROOT / "examples/hashicorp-raft"
 COMETBFT = ROOT / "examples/cometbft"
-GO = ROOT / "tools/recent_go"
 CLIENT = HERE / "held-out/systems/client.py"
 JVM_OPTIONS = "-Xmx256m -XX:+UseSerialGC -XX:-UsePerfData -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=30"
 
@@ -45,7 +44,7 @@ def write_overlay(module: Path, edits: tuple[Edit, ...], folder: Path) -> Path:
 def build_go(module: Path, package: str, edits: tuple[Edit, ...], output: Path) -> None:
     """`module` must be a copy, because Go refuses an overlay for files in its module cache."""
     with tempfile.TemporaryDirectory() as scratch:
-        run_tool(GO, "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", output,
+        run_tool("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", output,
                  "-overlay", write_overlay(module, edits, Path(scratch)), package, folder=module)
 
 
@@ -53,7 +52,7 @@ def build_with_release(sources: Path, system: str, releases: Releases, version: 
     """Builds the server around one version of a library. `sources` must be a copy, because its manifest changes."""
     package = releases.package
     if releases.installer == "go":
-        run_tool(GO, "get", f"{package}@v{version}", folder=sources)
+        run_tool("go", "get", f"{package}@v{version}", folder=sources)
         build_go(sources, f"./{system}", (), output)
     elif releases.installer == "cargo":
         run_tool("cargo", "add", f"{package}@={version}", folder=sources)
@@ -177,7 +176,7 @@ class Binaries:
         def vendor(folder: Path) -> None:
             for source in sources:
                 shutil.copy(source, folder)
-            run_tool(GO, "mod", "vendor", folder=folder)
+            run_tool("go", "mod", "vendor", folder=folder)
 
         def compile_store(folder: Path) -> None:
             build_go(self.cached(sources, vendor), ".", edits, folder / "raftkv")
@@ -189,7 +188,7 @@ class Binaries:
         release = "@".join(re.findall(r"^(?:MODULE|VERSION) = (\S+)", makefile, re.MULTILINE))
 
         def download(folder: Path) -> None:
-            source = json.loads(run_tool(GO, "mod", "download", "-json", release))["Dir"]
+            source = json.loads(run_tool("go", "mod", "download", "-json", release))["Dir"]
             run_tool("cp", "-r", "--no-preserve=mode", f"{source}/.", folder)
 
         def compile_validator(folder: Path) -> None:

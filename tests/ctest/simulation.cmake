@@ -102,7 +102,7 @@ terrarium_test(sdk.mistakes install 10 ${cargo} tests/conformance/libraries.py b
 terrarium_test(sdk.go libraries 10 COMMAND env -C sdk/go go test ./terrasim)
 terrarium_test(sdk.new_projects libraries 30 COMMAND tests/wide/languages.sh build/terrarium go java)
 terrarium_test(sdk.rust libraries 90 ${cargo} tests/wide/rust.sh build/terrarium)
-terrarium_test(sdk.packages libraries 350 LOCK maven ${cargo} GO=${CMAKE_SOURCE_DIR}/tools/recent_go tests/wide/sdk.sh build ${previous})
+terrarium_test(sdk.packages libraries 350 LOCK maven ${cargo} tests/wide/sdk.sh build ${previous})
 terrarium_test(guests.porcupine libraries 30 COMMAND tests/wide/porcupine/run.sh build/terrarium)
 terrarium_test(guests.etcd_raft libraries 150 COMMAND tests/wide/etcd_raft.sh build/terrarium)
 terrarium_test(guests.dbft libraries 60 COMMAND tests/wide/dbft.sh build/terrarium)

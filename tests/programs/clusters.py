@@ -181,7 +181,7 @@ def example(name, stale_read, check_more, program=None):
     shutil.copytree(f'{ROOT}/examples/{name}', name, ignore=shutil.ignore_patterns('found', 'raftkv'))
     if program:
         shutil.copy(program, name)
-    make = ('make', '-s', '-C', name, f'TERRARIUM={PROGRAM}', f'GO={ROOT}/tools/recent_go', 'ETCD=./etcd')
+    make = ('make', '-s', '-C', name, f'TERRARIUM={PROGRAM}', 'ETCD=./etcd')
     print(execute(*make, 'test', 'WORLDS=100' if LONG else 'WORLDS=2'))
     check_more(make)
     for bug, scenario in ('stale-reads', stale_read), ('lost-writes', LOST_WRITE):

@@ -8,7 +8,7 @@ import os
 from pathlib import Path
 
 from harness import PYTHON, execute, main, objects, sim
-from support.checks import ROOT, check, expect, expect_text
+from support.checks import check, expect, expect_text
 
 # One of three ends, as the seed decides.
 THREE_ENDS = '''n=$(od -An -N2 -tu2 /dev/urandom); sleep 1
@@ -149,7 +149,7 @@ def with_sdk(command, file):
 def go_sdk():
     Path('main.go').write_text(GO)
     for words in ('mod', 'init', 'app'), ('get', 'github.com/antithesishq/antithesis-sdk-go@v0.4.3'), ('build',):
-        execute(f'{ROOT}/tools/recent_go', *words)
+        execute('go', *words)
     with_sdk('./app', 'main.go')
 
 

@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 from harness import PYTHON, execute, main, play, printed, script
-from support.checks import ROOT, expect, expect_text
+from support.checks import expect, expect_text
 
 ASSERTION = json.dumps({'antithesis_assert': {'assert_type': 'always', 'display_type': 'Always', 'id': 'a',
                                               'message': 'a', 'hit': True, 'must_hit': True, 'condition': False}})
@@ -60,7 +60,7 @@ def assertions():
 def logrus():
     Path('main.go').write_text(LOGRUS)
     for words in ('mod', 'init', 'app'), ('get', 'github.com/sirupsen/logrus@v1.9.3'), ('build', '-o', 'app'):
-        execute(f'{ROOT}/tools/recent_go', *words)
+        execute('go', *words)
     expect_text('both outputs', play('run 1s', './app'), '(?s)level=error msg=first.*level=error msg=second')
 
 

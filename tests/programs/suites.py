@@ -14,7 +14,7 @@ import tempfile
 from pathlib import Path
 
 from harness import DEBIAN_PYTHON, HERE, execute, main, printed, sim
-from support.checks import ROOT, cannot_run, check
+from support.checks import cannot_run, check
 
 TEST_SECONDS = 100
 CPYTHON = {'socket': '', 'selectors': '', 'epoll': '', 'poll': '', 'threading': '', 'subprocess': '^POSIX',
@@ -64,7 +64,7 @@ class Go:
     batch, result = 1, r'--- (PASS|SKIP|FAIL): Test\w* (.*)'
 
     def __init__(self, name):
-        go, self.binary = f'{ROOT}/tools/recent_go', os.path.abspath('go.test')
+        go, self.binary = 'go', os.path.abspath('go.test')
         self.folder = Path(execute(go, 'env', 'GOROOT').strip(), 'src', name)
         execute(go, 'test', '-c', '-vet=off', '-o', self.binary, name, env={**os.environ, 'CGO_ENABLED': '0'})
         built = execute(self.binary, '-test.list', '^Test', cwd=self.folder).split()

@@ -22,7 +22,7 @@ RELEASES = Path(PROGRAM).with_name('track-record')
 
 def make(system, target, release, *words):
     return execute('make', '-C', EXAMPLES[system], target, f'RELEASE={release}', f'RELEASES={RELEASES / system}',
-                   f'TERRARIUM={PROGRAM}', f'GO={ROOT}/tools/recent_go', *words)
+                   f'TERRARIUM={PROGRAM}', *words)
 
 
 @dataclass

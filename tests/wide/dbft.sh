@@ -11,8 +11,7 @@ make_work_on_disk
 sim() { "$program" sim "$@" --guest "$work/dbft"; }
 planted() { "$program" sim "$@" --guest "$work/dbft-planted"; }
 
-export GO=../../tools/recent_go
-$GO test -buildvcs=false .
+go test -buildvcs=false .
 ./build.sh "$work/dbft"
 ./build.sh --planted "$work/dbft-planted"
 

@@ -12,7 +12,7 @@ sim() { "$program" sim "$@" --guest "$work/etcd-raft"; }
 check_length() { [ "$(grep -cvE '^(#|$)' "$1")" -le 12 ] || fail "$1 has more than 12 lines"; }
 
 [ "$(cat ./*.go | wc -l)" -le 450 ] || fail 'the example has more than 450 lines of Go'
-../../tools/recent_go build -buildvcs=false -o "$work/etcd-raft" .
+go build -buildvcs=false -o "$work/etcd-raft" .
 
 echo '== each scenario fails with its bug, and holds without it'
 for file in scenarios/*.scn; do
@@ -57,12 +57,12 @@ find_bug retry=on 300651
 echo '== random worlds find the bug of Figure 8 in a copy of the library'
 mkdir "$work/copy"
 cp ./*.go go.mod go.sum "$work/copy"
-cp -r "$(../../tools/recent_go list -m -f '{{.Dir}}' go.etcd.io/raft/v3)" "$work/raft"
+cp -r "$(go list -m -f '{{.Dir}}' go.etcd.io/raft/v3)" "$work/raft"
 chmod -R u+w "$work/raft"
 sed -i 's/ && l.matchTerm(at) {$/ {/' "$work/raft/log.go"
 grep -q 'at.index > l.committed {$' "$work/raft/log.go" || fail 'the bug of Figure 8 was not planted'
 sed -i "s|=> ../../sdk/go|=> $PWD/../../sdk/go\nreplace go.etcd.io/raft/v3 => ../raft|" "$work/copy/go.mod"
-../../tools/recent_go -C "$work/copy" build -buildvcs=false -o "$work/figure8" .
+go -C "$work/copy" build -buildvcs=false -o "$work/figure8" .
 for first in ${TERRARIUM_LONG:+1 100001 200001} 5660; do # the last one is only a shortcut
     code=0
     "$program" sim fuzz --guest "$work/figure8" --with batch=0 --seeds "$first..$((first + 19999))" --findings 1 --plain >"$work/log" || code=$?

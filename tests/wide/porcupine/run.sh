@@ -10,6 +10,6 @@ trap 'rm -rf "$work"' EXIT
 LEDGER=$work/ledger.so
 ETCD_RAFT=$work/etcd-raft
 cc -O1 -shared -fPIC -I"$root" "$root/tests/services/ledger.c" -o "$LEDGER"
-(cd "$root/examples/etcd-raft" && "$root/tools/recent_go" build -buildvcs=false -o "$ETCD_RAFT" .)
+(cd "$root/examples/etcd-raft" && go build -buildvcs=false -o "$ETCD_RAFT" .)
 export TERRARIUM LEDGER ETCD_RAFT
 go test -count=1 -timeout 0 -v .
