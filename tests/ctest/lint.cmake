@@ -37,3 +37,4 @@ terrarium_test(tools.attack_benchmark fast 3 COMMAND ${python} -B tests/tools/at
 terrarium_test(tools.core_estimate fast 1 COMMAND ${python} -B tests/tools/core_estimate.py)
 terrarium_test(tools.highlighting lint 1 COMMAND ${python} -B tests/tools/highlighting.py)
 terrarium_test(tools.configure lint 5 COMMAND tests/tools/configure.sh .)
+terrarium_test(tools.new_files analyzer 15 COMMAND tests/tools/new_files.sh tools/lint)
