@@ -107,6 +107,8 @@ static int64_t answer(struct dump *dump, struct thread *thread)
         return CALL_PASSES;
     case SYS_stat: /* the JVM looks for a tool that wants to attach */
     case SYS_newfstatat:
+    case SYS_openat: /* since 3.14, Python asks for the names of threads, but does without them */
+    case SYS_prctl:
         return -ENOENT;
     case SYS_madvise:
     case SYS_sched_yield:
