@@ -3,7 +3,7 @@
 # usage: cmake -DSOURCE=REPOSITORY -DOUTPUT=DIRECTORY -P relink.cmake
 #
 # Page text is only ever held in quoted strings, because CMake's lists give a meaning to ; [ and ].
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 
 include(${CMAKE_CURRENT_LIST_DIR}/page_list.cmake)
 list_pages(pages "${SOURCE}")

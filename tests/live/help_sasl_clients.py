@@ -31,7 +31,6 @@ REFUSED = 'refused'
 ENDLESS = 'endless login'
 ROUNDS_MAX = 20
 logging.getLogger('kazoo').setLevel(logging.CRITICAL)
-exceptions.EXCEPTIONS[-124] = exceptions.AuthFailedError  # SESSIONCLOSEDREQUIRESASLAUTH, which kazoo 2.8 does not know
 
 
 @dataclass
@@ -148,7 +147,7 @@ class Kazoo:
             for path in paths:
                 words += access(path, self.allowed(client.get_async(path)) + self.allowed(client.set_async(path, b'')))
             return ' '.join(words)
-        except (exceptions.AuthFailedError, exceptions.ConnectionClosedError):
+        except (exceptions.AuthFailedError, exceptions.SessionClosedRequireSaslError, exceptions.ConnectionClosedError):
             return ENDLESS if getattr(client, 'sasl_cli', None) and client.sasl_cli.rounds > ROUNDS_MAX else REFUSED
         except exceptions.KazooException as error:
             return f'error {error!r}'

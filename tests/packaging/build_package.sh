@@ -4,7 +4,7 @@ set -eu
 # shellcheck source=tests/support/lib.sh
 . "$(dirname "$0")/../support/lib.sh"
 for tool in dpkg-deb dpkg-shlibdeps cpack; do
-    command -v $tool >/dev/null || { echo "package: cannot run here: $tool is missing (Debian: apt-get install dpkg-dev cmake)"; exit 77; }
+    command -v $tool >/dev/null || { echo "package: cannot run here: $tool is missing"; exit 77; }
 done
 make_work_on_disk
 (cd "$1" && cpack -G DEB --config CPackServer.cmake -B "$work" && cpack -G DEB -B "$work")

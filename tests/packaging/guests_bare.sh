@@ -1,7 +1,7 @@
 #!/bin/sh
 # On a minimal Debian 12 with only Terrarium's packages, runs the how-to on testing protocols, `sim new` in every language,
-# and a project built from a git URL. Each must find its planted bug, shrink it to at most 10 lines and draw it. Requires root
-# and debootstrap; takes 5 minutes.
+# and a project built from a git URL. Each must find its planted bug, shrink it to at most 10 lines and draw it. Requires root,
+# debootstrap and micromamba; takes 5 minutes.
 # usage: guests_bare.sh BUILD-DIRECTORY [ROOT]; the directory ROOT is kept and reused.
 set -eu
 build=$(realpath "$1")
@@ -36,13 +36,15 @@ run 'apt-get install -y -qq --no-install-recommends gcc libc6-dev make cmake pkg
 echo '== the page, as it is printed'
 run 'cd /trial; python3 play_page.py test-your-protocol.md "In Python, Go or Java"'
 echo '== in other languages, and from a git URL'
+# Only the last project compiles Terrarium itself, and so needs its toolchain.
+[ -d "$root/opt/toolchain" ] || DESTDIR=$root tools/install_toolchain /opt/toolchain
 run 'apt-get install -y -qq --no-install-recommends git ca-certificates libxxhash-dev golang-go default-jdk-headless'
 run 'git config --global --add safe.directory "*"
 cd /trial
 for language in c python go java; do terrarium sim new "mine$language" --lang "$language"; make -s -C "mine$language" test bug; done
 apt-get purge -y -qq terrarium-dev
 terrarium sim new fetched
-make -s -C fetched test bug TERRARIUM=/trial/terrarium.git
+PATH=/opt/toolchain/bin:$PATH make -s -C fetched test bug TERRARIUM=/trial/terrarium.git
 for found in */found/one-holder-*.scn; do
     lines=$(grep -vcE "^(#|release )" "$found")
     echo "$found: $lines lines"

@@ -23,7 +23,8 @@ def shell(command, code=0):
         return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 
     before = cpu_seconds()
-    environment = {'PATH': f'{Path("../prefix/bin").resolve()}:/usr/bin:/bin', 'PYTHON': DEBIAN_PYTHON}
+    jdk = Path(shutil.which('javac')).resolve().parent
+    environment = {'PATH': f'{Path("../prefix/bin").resolve()}:{jdk}:/usr/bin:/bin', 'PYTHON': DEBIAN_PYTHON}
     return execute('sh', '-c', command, code=code, env=environment, **USER), cpu_seconds() - before
 
 

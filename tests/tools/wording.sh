@@ -18,7 +18,7 @@ diff "$work/plain" "$work/scrambled"
 grep -q 'crashes during a write' "$work/plain"
 
 if ! command -v node >/dev/null; then
-    echo 'skipped: the page, because node is not installed (Debian: nodejs)'
+    echo 'skipped: the page, because node is not installed'
     exit 0
 fi
 # record NAME ARGUMENT...: writes both recordings of a run, which may fail.
