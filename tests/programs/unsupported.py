@@ -76,6 +76,8 @@ def exits():
 
 def features():
     """What every Linux has either works, or is named as the cause of an exit."""
+    # Python's own hook imports modules. That search also fails with ENOENT and hides the cause.
+    hook = 'sys.excepthook = lambda kind, error, _: print(f"{kind.__name__}: {error}", file=sys.stderr)\n'
     for text, name in (
             ('socket.socket(type=socket.SOCK_DGRAM).sendto(b"a", ("224.0.0.1", 9))', 'multicast'),
             ('os.splice(os.open("app.py", 0), os.pipe()[1], 10)', 'splice'),
@@ -85,7 +87,7 @@ def features():
             ('os.openpty()', 'a pseudo-terminal'),
             ('open("/proc/diskstats")', 'the file /proc/diskstats'),
             ('os.makedirs(os.path.join(sys.argv[2], *["folder" * 10] * 5))', 'a path of more than')):
-        expect_text(text, play('run 1s', program(text + '\nprint("works")'), code=(0, 2)),
+        expect_text(text, play('run 1s', program(hook + text + '\nprint("works")'), code=(0, 2)),
                     f'prints: works|INVALID .*c1 uses .*{name}')
 
 
