@@ -31,7 +31,7 @@ bool quota_accepts(struct span path, struct txn_data data);
 
 /* The deepest path at or above `path` that has a quota, never the root; false when there is
  * none. */
-bool quota_path(const struct tree *tree, struct span path, struct span *quota_path);
+bool quota_path(const struct tree *tree, struct span path, struct span *found);
 
 /* The usage that an operation adds. `count` is 1 only for a create. */
 struct quota_change {

@@ -8,11 +8,9 @@
 
 #include "tree/watch.h"
 
-enum watch_table_mode {
-    WATCH_PERSISTENT_DATA = 16,
-    WATCH_PERSISTENT_CHILD = 32,
-    WATCH_RECURSIVE_CHILD = 64, /* WATCH_RECURSIVE is the one in the data table */
-};
+constexpr uint32_t WATCH_PERSISTENT_DATA = 16;
+constexpr uint32_t WATCH_PERSISTENT_CHILD = 32;
+constexpr uint32_t WATCH_RECURSIVE_CHILD = 64; /* WATCH_RECURSIVE is the one in the data table */
 
 /* The modes on a path that its data events and its child events fire. */
 #define WATCH_AT_DATA     (WATCH_DATA | WATCH_PERSISTENT | WATCH_PERSISTENT_DATA | WATCH_RECURSIVE)

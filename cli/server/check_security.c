@@ -312,7 +312,7 @@ static bool security_check_https(struct check *check, enum live_keys keys, const
 {
     const char *enabled_by = server_tls_enabled_by(&check->config, keys);
     static struct server_tls_texts texts;
-    struct tls_settings settings;
+    struct tls_settings settings = {};
     char why[SECURITY_WHY_BYTES];
 
     if (enabled_by == NULL) {

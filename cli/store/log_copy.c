@@ -248,7 +248,7 @@ static bool copy_open(struct log_copy *copy)
         return false;
     }
     copy->size = (uint64_t)ftello(copy->in);
-    rewind(copy->in);
+    (void)fseek(copy->in, 0, SEEK_SET);
     return true;
 }
 

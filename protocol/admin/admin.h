@@ -67,7 +67,7 @@ struct admin_digest {
 enum connections_word admin_answer_word(const struct admin *admin, struct span input,
                                         struct bytes *out);
 /* The same without the whitelist, for any word but stmk. False: not such a word. */
-bool admin_write_word(const struct admin *admin, struct span word, struct bytes *out);
+bool admin_write_word(const struct admin *admin, struct span name, struct bytes *out);
 
 /* ---- requests by IN_ASK, and their answers ----
  *

@@ -79,7 +79,7 @@ static void join_kind(struct calibration *sum, const struct event_kind *more)
     kind->traits |= more->traits;
     kind->of_service = kind->of_service || more->of_service;
     kind->servers = kind->servers == 0 ? more->servers : kind->servers;
-    for (uint32_t i = 0; i < PHASES * ACTORS; i++) {
+    for (uint32_t i = 0; i < (uint32_t)PHASES * ACTORS; i++) {
         struct event_sighting *seen = &kind->seen[i / ACTORS][i % ACTORS];
 
         *seen = seen->count == 0 ? more->seen[i / ACTORS][i % ACTORS] : *seen;

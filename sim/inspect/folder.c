@@ -180,14 +180,14 @@ static bool write_all(struct run *run, const char *root, bool has_secrets, struc
     return folder.error == 0;
 }
 
-bool folder_write(struct run *run, const char *root, struct text *why)
+bool folder_write(struct run *run, const char *folder, struct text *why)
 {
-    return write_all(run, root, false, why);
+    return write_all(run, folder, false, why);
 }
 
-bool folder_write_unmasked(struct run *run, const char *root, struct text *why)
+bool folder_write_unmasked(struct run *run, const char *folder, struct text *why)
 {
-    return write_all(run, root, true, why);
+    return write_all(run, folder, true, why);
 }
 
 static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)

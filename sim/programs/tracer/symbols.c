@@ -30,6 +30,7 @@ static int open_module(Dwfl_Module *, void **tracee, const char *name, Dwarf_Add
     return open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 }
 
+/* NOLINTNEXTLINE(readability-function-size): libdw chooses the parameters */
 static int find_no_debuginfo(Dwfl_Module *, void **, const char *, Dwarf_Addr, const char *,
                              const char *, GElf_Word, char **)
 {

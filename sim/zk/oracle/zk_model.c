@@ -163,15 +163,15 @@ int64_t zk_model_next(const struct zk_model *model, uint32_t path, enum zk_model
     return next;
 }
 
-bool zk_model_stat(const struct zk_model *model, uint32_t path, int64_t zxid, struct zk_stat *stat)
+bool zk_model_stat(const struct zk_model *model, uint32_t place, int64_t zxid, struct zk_stat *stat)
 {
-    const struct zk_model_node *node = zk_model_node_at(model, path, zxid);
+    const struct zk_model_node *node = zk_model_node_at(model, place, zxid);
     const struct zk_model_children *children;
 
     if (node == NULL) {
         return false;
     }
-    children = zk_model_children_at(model, path, zxid);
+    children = zk_model_children_at(model, place, zxid);
     *stat = (struct zk_stat){
         .czxid = node->czxid,
         .mzxid = node->mzxid,
