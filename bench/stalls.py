@@ -279,4 +279,5 @@ def main() -> int:
     return 1
 
 
+multiprocessing.set_start_method('fork')  # the children use the objects of this process
 sys.exit(main())

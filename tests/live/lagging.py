@@ -273,4 +273,5 @@ def main():
     print('ok')
 
 
+multiprocessing.set_start_method('fork')  # the children use the objects of this process
 sys.exit(main())

@@ -394,11 +394,12 @@ if os.listdir(): look()'''
 def writes_without_waiting():
     """ext4 refuses RWF_NOWAIT for the page cache, and for a direct write that needs new blocks."""
     code = '''import mmap, struct
+RWF_NOWAIT = 8  # a Python that was built for an old C library lacks os.RWF_NOWAIT
 save('a', 'x' * 4096)
 page, context, event = mmap.mmap(-1, 4096), ctypes.c_long(0), (ctypes.c_long * 4)()
 libc.syscall(206, 1, ctypes.byref(context))  # io_setup, and below io_submit and io_getevents
 for flag, offset in (0, 0), (os.O_DIRECT, 0), (os.O_DIRECT, 4096):
-    block = struct.pack('12xIH2xI3Q16x', os.RWF_NOWAIT, 1, os.open('a', os.O_WRONLY | flag),
+    block = struct.pack('12xIH2xI3Q16x', RWF_NOWAIT, 1, os.open('a', os.O_WRONLY | flag),
                         ctypes.addressof(ctypes.c_char.from_buffer(page)), 4096, offset)
     libc.syscall(209, context, ctypes.c_long(1), ctypes.byref(ctypes.c_char_p(block)))
     libc.syscall(208, context, ctypes.c_long(1), ctypes.c_long(1), event, None)
