@@ -176,7 +176,11 @@ static enum MHD_Result http_metrics(struct http_site *site, struct MHD_Connectio
                            "the server is not ready yet\n");
     }
     if (site->endpoint->process_facts) {
+        const char *const *directories = site->http->live->options->directories;
+
         machine_put_metrics(&site->http->answer);
+        machine_put_space(&site->http->answer, "data_disk", directories[DIR_DATA]);
+        machine_put_space(&site->http->answer, "log_disk", directories[DIR_LOG]);
         net_tls_put_metrics(site->http->live, &site->http->answer);
     }
     return http_respond(connection, MHD_HTTP_OK, bytes_span(&site->http->answer),

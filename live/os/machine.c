@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 static void put_metric(struct bytes *out, const char *name, const char *type, const char *help,
@@ -30,6 +31,22 @@ static void put_gauge(struct bytes *out, const char *name, const char *help, uin
 
     snprintf(text, sizeof text, "%" PRIu64 ".0", value);
     put_metric(out, name, "gauge", help, text);
+}
+
+void machine_put_space(struct bytes *out, const char *prefix, const char *path)
+{
+    struct statvfs space;
+    char name[64];
+
+    if (path == nullptr || statvfs(path, &space) != 0 || space.f_blocks == 0) {
+        return;
+    }
+    snprintf(name, sizeof name, "%s_free_bytes", prefix);
+    put_gauge(out, name, "Free space of the file system in bytes.",
+              (uint64_t)space.f_bavail * space.f_frsize);
+    snprintf(name, sizeof name, "%s_size_bytes", prefix);
+    put_gauge(out, name, "Size of the file system in bytes.",
+              (uint64_t)space.f_blocks * space.f_frsize);
 }
 
 /* Write hundredths of a second as seconds with two decimals. */

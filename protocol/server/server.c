@@ -100,6 +100,7 @@ static bool server_make_store(struct server *server)
     options.scan_enabled = config->snapshot_size_ppm >= 0;
     options.snapshot_factor_ppm =
         config->snapshot_size_ppm > 0 ? (uint32_t)config->snapshot_size_ppm : 0;
+    options.purge_keep = config->purge_ms > 0 ? (uint32_t)config->purge_retain : 0;
     options.sync_warning_ms = (uint64_t)config->sync_warning_ms;
     options.metrics = &server->metrics;
     options.ids = &server->ids;

@@ -1,10 +1,8 @@
 /* server_maintenance.c - background maintenance: removes containers and TTL nodes that are due,
  * purges old files. */
-#include "base/minmax.h"
 #include "protocol/server/server_state.h"
 
 #define PENDING_MOST 16384u /* the reaper pauses while so many proposals are not applied */
-#define RETAIN_LEAST 3      /* as in Apache: a smaller autopurge.snapRetainCount is raised */
 
 static bool maintenance_has_room(const struct server *server)
 {
@@ -30,17 +28,20 @@ void server_maintenance_reap(struct server *server, struct fx *fx, const struct 
     }
 }
 
-/* Source: Apache DatadirCleanupManager: at the start, and every purgeInterval. */
+/* Source: Apache DatadirCleanupManager: at the start, and every purgeInterval. Apache exits on a
+ * full disk, and so purges then too. */
 void server_maintenance_purge(struct server *server, struct fx *fx, const struct input *in)
 {
-    int64_t keep = server->config.purge_retain;
-
+    /* A lag file, a configuration or a backup can meet a full disk without failing the store. */
+    if (in->kind == IN_DONE && in->done.err == ERR_NO_SPACE) {
+        server->purge_at_us = in->mono_us;
+    }
     if (server->config.purge_ms == 0 || in->mono_us < server->purge_at_us ||
         store_state(server->store) != STORE_READY) {
         return;
     }
     server->purge_at_us = in->mono_us + config_us(server->config.purge_ms);
-    store_purge(server->store, fx, (uint32_t)MAX(keep, RETAIN_LEAST));
+    store_purge(server->store, fx, (uint32_t)server->config.purge_retain);
 }
 
 void server_maintenance_set_wake(struct server *server, struct fx *fx)

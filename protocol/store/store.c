@@ -158,6 +158,7 @@ void store_fail(struct store *store, struct fx *fx, enum err err, const char *wh
     if (store->state == STORE_FAILED) {
         return;
     }
+    store_purge_note_failure(store, err);
     store_stop(store);
     store->state = STORE_FAILED;
     store->events |= STORE_BROKE;
@@ -260,7 +261,11 @@ void store_reload(struct store *store, struct fx *fx)
     ENSURE(store->state != STORE_DOWN);
     store_snap_cancel(store, fx);
     store_stop(store);
-    store_load_begin(store, fx, after_error);
+    if (after_error && store->was_full && store->unneeded != SPARE_NOTHING) {
+        store_purge_make_room(store, fx);
+    } else {
+        store_load_begin(store, fx, after_error);
+    }
 }
 
 enum store_state store_state(const struct store *store)
@@ -647,6 +652,7 @@ uint32_t store_on_input(struct store *store, const struct input *in, struct fx *
     }
     if (store->state != STORE_FAILED && store->state != STORE_REFUSED) {
         store_dispatch(store, in, tag, fx);
+        store_purge_continue_room(store, fx);
     }
     uint32_t events = store->events | STORE_MINE;
 

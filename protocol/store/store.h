@@ -60,6 +60,7 @@ struct store_config {
     bool pack_snapshots;          /* write them as gzip: snapshot.compression.method=gz */
     bool scan_enabled;            /* DIFF from log files at all: snapshotSizeFactor >= 0 */
     struct metrics *metrics;      /* NULL disables counting */
+    uint32_t purge_keep;          /* autopurge.snapRetainCount; 0: autopurge is off */
     uint64_t sync_warning_ms;     /* longer syncs count as slow: fsync.warningthresholdms */
     struct session_ids *ids;      /* session_ids_seen is called for replayed ones; may be NULL */
 };
@@ -110,7 +111,8 @@ void store_boot(struct store *store, const struct input *in, struct fx *fx);
 /* Load again from disk, from any state but LOADING: after a failure (the owner decides how soon),
  * or to discard what is in memory. Queued appends are forgotten, scans end with ERR_IO. A write
  * that failed, or whose sync failed, is first cut off, durably, since it may or may not be on
- * disk. */
+ * disk. Loading writes, so after a full disk it first removes temporary snapshots, and purges if
+ * config.purge_keep allows it. */
 void store_reload(struct store *store, struct fx *fx);
 
 /* Pass every IN_DONE and IN_DATA to this first. Returns bits of enum store_event, or 0 if the input

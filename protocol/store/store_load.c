@@ -562,6 +562,7 @@ static void load_epochs(struct store *store, struct fx *fx)
     store_draw_roll(store);
     store->roll_txns = job->replayed;
     store->state = STORE_READY;
+    store->unneeded = SPARE_NOTHING;
     store->events |= STORE_LOADED;
     metrics_add(store->config.metrics, METRIC_LOAD_MS,
                 metrics_ms_since(store->config.metrics, job->begun_us));
@@ -683,6 +684,8 @@ void store_load_go(struct store *store, const struct input *in, struct fx *fx)
         }
         return;
     case LOAD_NONE:
+    case LOAD_FREE_SCRAPS:
+    case LOAD_FREE_OLD:
     case LOAD_FRESH:
         break;
     }

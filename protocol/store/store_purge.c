@@ -31,8 +31,11 @@ static void purge_check(struct store *store, struct fx *fx)
     struct store_file *file = purge->file;
 
     while (file != NULL && purge->found < purge->keep) {
+        /* The load that follows removes a snapshot whose rename has failed. */
+        const bool is_doomed = store->state == STORE_LOADING && file->repair != REPAIR_NONE;
+
         purge->file = file;
-        if (!file->good && !file->bad) {
+        if (!is_doomed && !file->good && !file->bad) {
             uint64_t from = file->form != SNAPSHOT_PLAIN || file->size < SNAPSHOT_END_BYTES
                                 ? 0
                                 : file->size - SNAPSHOT_END_BYTES;
@@ -41,7 +44,7 @@ static void purge_check(struct store *store, struct fx *fx)
             fx_read(fx, DIR_DATA, store_file_name(file), from, SNAPSHOT_END_BYTES, purge->tag);
             return;
         }
-        if (file->good) {
+        if (!is_doomed && file->good) {
             purge->found++;
             purge->limit = file->zxid;
         }
@@ -82,7 +85,7 @@ static bool purge_remove(struct store *store, struct fx *fx)
     if (file == NULL || file->zxid >= limit || file == store->log) {
         return false;
     }
-    ENSURE(store->state == STORE_READY);
+    ENSURE(store->state == STORE_READY || store->job.load == LOAD_FREE_OLD);
     ENSURE(purge->found > 0); /* a valid snapshot remains */
     purge->file = file;
     purge->tag = store_emit_remove(store, fx, file);
@@ -144,18 +147,71 @@ void store_purge_scraps(struct store *store, struct fx *fx, int64_t below)
     }
 }
 
-void store_purge(struct store *store, struct fx *fx, uint32_t keep)
+static void purge_begin(struct store *store, struct fx *fx, uint32_t keep)
 {
-    struct store_purge_job *purge = &store->purge;
-
     ENSURE(keep > 0);
-    if (store->state != STORE_READY || purge->phase != PURGE_NONE || !store->trusted) {
-        return;
-    }
-    *purge = (struct store_purge_job){
+    ENSURE(store->purge.phase == PURGE_NONE);
+    store->purge = (struct store_purge_job){
         .phase = PURGE_CHECK,
         .keep = keep,
         .file = store_file_down(store, FILE_SNAPSHOT, INT64_MAX),
     };
     purge_next(store, fx);
+}
+
+void store_purge(struct store *store, struct fx *fx, uint32_t keep)
+{
+    if (store->state == STORE_READY && store->purge.phase == PURGE_NONE && store->trusted) {
+        purge_begin(store, fx, keep);
+    }
+}
+
+/* ---- a full disk ----
+ *
+ * The first effect of a reload is a write, which fails while the disk is full. So the room must be
+ * made before it, when no load has verified the files. That is safe for exactly those files that a
+ * purge could have removed just before the failure. */
+
+static enum store_spare purge_find_spare(const struct store *store)
+{
+    const struct store_job *job = &store->job;
+
+    if (store->state == STORE_READY || job->load == LOAD_FRESH) {
+        return store->trusted ? SPARE_OLD_FILES : SPARE_SCRAPS;
+    }
+    if (job->change == INSTALL_WRITE) { /* it has changed no old file yet */
+        return job->cut_needed || store->aside.wanted ? SPARE_SCRAPS : SPARE_OLD_FILES;
+    }
+    /* A reload that fails in its first writes has learned nothing new about the files. */
+    return job->load == LOAD_REPAIR && job->after_error ? store->unneeded : SPARE_NOTHING;
+}
+
+void store_purge_note_failure(struct store *store, enum err err)
+{
+    store->unneeded = purge_find_spare(store);
+    store->was_full = err == ERR_NO_SPACE;
+}
+
+void store_purge_continue_room(struct store *store, struct fx *fx)
+{
+    if (store->job.load == LOAD_FREE_SCRAPS && store->purge.phase == PURGE_NONE) {
+        store->job.load = LOAD_FREE_OLD;
+        if (store->unneeded == SPARE_OLD_FILES && store->config.purge_keep > 0) {
+            purge_begin(store, fx, store->config.purge_keep);
+        }
+    }
+    if (store->job.load == LOAD_FREE_OLD && store->purge.phase == PURGE_NONE) {
+        store->job.load = LOAD_NONE;
+        store_load_begin(store, fx, true);
+    }
+}
+
+void store_purge_make_room(struct store *store, struct fx *fx)
+{
+    ENSURE(store->state == STORE_FAILED);
+    ENSURE(store->unneeded != SPARE_NOTHING);
+    store->state = STORE_LOADING;
+    store->job.load = LOAD_FREE_SCRAPS;
+    store_purge_scraps(store, fx, INT64_MAX);
+    store_purge_continue_room(store, fx);
 }

@@ -64,6 +64,8 @@ struct store_file {
 
 enum load_phase { /* store_load.c */
     LOAD_NONE,
+    LOAD_FREE_SCRAPS, /* these two come before a load, after a full disk: store_purge.c */
+    LOAD_FREE_OLD,
     LOAD_REPAIR,
     LOAD_ACCEPTED,
     LOAD_CURRENT,
@@ -182,6 +184,13 @@ enum purge_phase {
     PURGE_SCRAPS /* on its own, after a snapshot */
 };
 
+/* The files that a failed store knows to be unnecessary, without loading again. */
+enum store_spare : uint8_t {
+    SPARE_NOTHING,
+    SPARE_SCRAPS,
+    SPARE_OLD_FILES /* also those that a purge removes */
+};
+
 struct store_purge_job {
     enum purge_phase phase;
     uint64_t tag;
@@ -265,6 +274,8 @@ struct store {
     struct store_job job;
     struct store_snap snap;
     struct store_purge_job purge;
+    enum store_spare unneeded; /* at the last failure */
+    bool was_full;             /* that failure was a full disk */
     struct store_aside aside;
     struct store_keep keep;
     struct list scans;
@@ -384,6 +395,12 @@ void store_snap_cancel(struct store *store, struct fx *fx);
 
 /* ---- store_purge.c ---- */
 void store_purge_go(struct store *store, const struct input *in, struct fx *fx);
+/* The store is about to fail with `err`. Record which files it can spare. */
+void store_purge_note_failure(struct store *store, enum err err);
+/* Remove those files, and then begin the load. */
+void store_purge_make_room(struct store *store, struct fx *fx);
+/* Continue that after a completion, if it is in progress. */
+void store_purge_continue_room(struct store *store, struct fx *fx);
 /* End the purge with a warning about its present file. */
 void store_purge_fail(struct store *store, struct fx *fx, enum err err);
 /* Remove the temporary files that are left of snapshots before the zxid `below`. */

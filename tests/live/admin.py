@@ -239,6 +239,8 @@ def check_metrics(servers):
             verify(name in names, "metrics:", name, "is missing")
     verify(samples.get(("quota_count_limit_per_namespace", '{key="quota",}')) == 100, "quota", samples.get(("quota_count_limit_per_namespace", '{key="quota",}')))
     verify(samples["process_resident_memory_bytes", None] > 1e6, "no memory of the process")
+    for disk in ("data_disk", "log_disk"):
+        verify(0 < samples[disk + "_free_bytes", None] <= samples[disk + "_size_bytes", None], "no space of", disk)
     verify(samples["znode_count", None] == servers[1].ask("monitor")["znode_count"], "znode_count")
     before = samples["updatelatency_count", None]
     client = KazooClient("127.0.0.1:%d" % servers[1].port, timeout=10)

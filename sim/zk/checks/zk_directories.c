@@ -23,6 +23,7 @@
 struct directories_server {
     uint64_t written;     /* snapshots since its last load, or since the last one of a leader */
     uint64_t snapshot_us; /* the last of those events, by its own clock */
+    bool must_make_room;  /* its disk was full while it served, and it has not tried again since */
 };
 
 struct listing {
@@ -255,6 +256,27 @@ static void inspect_retention(const struct zk_inspection *inspection, const stru
                        "has not purged a log that no snapshot needs");
 }
 
+/* A server that has met a full disk has removed what it can spare before it writes again. */
+static void inspect_room(const struct zk_inspection *inspection)
+{
+    const struct config *config = &inspection->server->config;
+    const struct store *store = inspection->server->store;
+    uint64_t snapshots = 0;
+    void *value;
+
+    for (uint64_t zxid = 0; sorted_seek(&store->snapshots, zxid, &zxid, &value); zxid++) {
+        const struct store_file *file = value;
+
+        snapshots += file->good && file->repair == REPAIR_NONE;
+    }
+    zk_inspect_require(inspection,
+                       config->purge_ms == 0 ||
+                           snapshots <= (uint64_t)MAX(config->purge_retain, RETAIN_LEAST),
+                       "writes to a disk that was full without purging old snapshots first");
+    zk_inspect_require(inspection, store->scraps.count == (store->snap.phase != SNAP_NONE),
+                       "writes to a disk that was full without removing its temporary snapshot");
+}
+
 /* What a job has needed is freed at its end. */
 static void inspect_jobs(const struct zk_inspection *inspection, const struct store *store)
 {
@@ -361,6 +383,10 @@ static void on_files_changed(struct zk_run *zk, uint32_t process, const struct e
         return;
     }
     store = inspection.server->store;
+    if (own->must_make_room && effect->id == TRACE_RECOVERED) {
+        inspect_room(&inspection);
+    }
+    own->must_make_room = false;
     own->written = effect->id == TRACE_SNAPSHOT && effect->c == 0 ? own->written + 1 : 0;
     own->snapshot_us = sim_step_mono_us(zk->run->sim, process);
     if (store->state != STORE_READY || !store->trusted) {
@@ -397,8 +423,15 @@ static void on_disk_error(struct zk_run *zk, uint32_t process, const struct effe
     struct zk_inspection inspection;
 
     if (zk_inspect_begin(zk, process, ZK_CHECK_STRUCTURES, &inspection)) {
+        struct directories_server *own = zk_server_state(zk, ZK_FAMILY_DIRECTORIES, process);
+        const bool is_full = effect->a == ERR_NO_SPACE && effect->b == 0 &&
+                             inspection.server->store->state == STORE_FAILED;
         const struct span what = effect->bytes;
 
+        if (own->must_make_room && is_full) {
+            inspect_room(&inspection);
+        }
+        own->must_make_room = is_full && zk->servers[process].serving;
         zk_inspect_require(&inspection,
                            what.len > 0 && isalpha(what.at[0]) && what.at[what.len - 1] != ' ' &&
                                (effect->a != ERR_REFUSED || zk_inspect_contains(what, ": ")),
@@ -406,9 +439,19 @@ static void on_disk_error(struct zk_run *zk, uint32_t process, const struct effe
     }
 }
 
+static void on_start(struct zk_run *zk, const struct sim_event *event)
+{
+    if (zk_is_server(zk, event->process)) {
+        struct directories_server *own = zk_server_state(zk, ZK_FAMILY_DIRECTORIES, event->process);
+
+        own->must_make_room = false;
+    }
+}
+
 const struct zk_family zk_directories_family = {
     .checks = ZK_CHECK_BIT(STRUCTURES),
     .server_bytes = sizeof(struct directories_server),
+    .on_start = on_start,
     .on_trace = {[TRACE_RECOVERED] = on_files_changed,
                  [TRACE_TRUNCATED] = on_files_changed,
                  [TRACE_SNAPSHOT] = on_files_changed,
