@@ -181,6 +181,9 @@
       "too many session revalidations are pending")                                                \
     X(TOO_MANY_REQUESTS, "too-many-requests",                                                      \
       "the learner forwarded more requests than the leader can queue")                             \
+    X(TOO_MANY_HEARTBEATS, "too-many-heartbeats",                                                  \
+      "the observer reported more session heartbeats than this observer master can queue")         \
+    X(REPLIES_UNREAD, "replies-unread", "the peer keeps sending, but does not read the replies")   \
     X(CONFIRM_UNAVAILABLE, "confirm-unavailable",                                                  \
       "the observer sent session heartbeats that this observer master cannot get confirmed")       \
     /* Why a connection to the election or quorum port is closed (TRACE_PEER_REFUSED). */          \

@@ -166,6 +166,8 @@ enum wait_cause {
 #define CUT_FROZEN      "its client is frozen, and other clients need the memory"
 #define CUT_SEND_LIMIT  "it has reached terrarium.sendLimitBytes"
 #define CUT_LAST_RESORT "all clients together hold twice terrarium.bufferBytes"
+#define CUT_BACKLOG     "the writes of closed connections exceed terrarium.bufferBytes"
+#define CUT_WATCHES     "its watches exceed terrarium.maxWatches or terrarium.watchPathBytes"
 /* How a SASL login between servers ended. The detail of `why` describes the connection; more may
  * follow after ": ". `peer` is the id that an accepted peer claims, or -1. */
 enum peer_login {

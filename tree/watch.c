@@ -50,6 +50,7 @@ struct watch_table {
     struct list paths;    /* struct watch_place by age */
     struct list cursors;
     uint64_t firing;
+    uint64_t path_bytes;                           /* of all places */
     uint64_t bit_count;                            /* as struct watch_counts.watches */
     uint64_t recursive_count;                      /* watches with a WATCH_ABOVE mode */
     uint64_t data_conns, data_paths, data_watches; /* as struct watch_counts */
@@ -193,6 +194,7 @@ static size_t watch_place_size(size_t path_len)
 static void watch_free_place(struct watch_table *table, struct watch_place *place)
 {
     ENSURE(place->count == 0);
+    table->path_bytes -= place->path_len;
     index_take(&table->places, place->hash, place);
     list_take_past(&place->link, &table->cursors);
     mem_put(table->mem, place, watch_place_size(place->path_len));
@@ -249,6 +251,7 @@ static struct watch_place *watch_make_place(struct watch_table *table, struct sp
         return NULL;
     }
     list_push(&table->paths, &place->link);
+    table->path_bytes += path.len;
     return place;
 }
 
@@ -540,6 +543,27 @@ void watch_count(const struct watch_table *table, struct watch_counts *counts)
                                     .data_conns = table->data_conns,
                                     .data_paths = table->data_paths,
                                     .data_watches = table->data_watches};
+}
+
+struct watch_usage watch_predict(const struct watch_table *table, uint32_t conn, struct span path,
+                                 uint32_t modes)
+{
+    const struct watch *watch = watch_find(table, path, conn);
+    const struct watch_owner *owner = sorted_find(&table->owners, conn);
+    const bool is_watched = watch_find_place(table, path, watch_hash(table, path)) != nullptr;
+    const uint32_t before = watch == nullptr ? 0 : watch->modes;
+
+    return (struct watch_usage){
+        .grows = watch_modes_count(watch_modes_add(before, modes, table->one_mode)) >
+                 watch_modes_count(before),
+        .watches = table->bit_count,
+        .own_paths = (owner == nullptr ? 0 : owner->count) + (uint64_t)(watch == nullptr),
+        .path_bytes = table->path_bytes + (is_watched ? 0 : path.len)};
+}
+
+uint64_t watch_path_bytes(const struct watch_table *table)
+{
+    return table->path_bytes;
 }
 
 bool watch_conn_seek(const struct watch_table *table, uint32_t from, uint32_t *conn)

@@ -81,14 +81,16 @@ void watch_retire_conn(struct watch_table *table, uint32_t conn);
 uint64_t watch_reap(struct watch_table *table, uint64_t most);
 bool watch_has_retired(const struct watch_table *table);
 
-/* Handle one path of setWatches(2); `node` is the current node at `path`, or NULL. Either *event is
- * the event that the client has missed since relative_zxid (send it immediately), or *event =
- * EVENT_NONE and the watch is set. Errors: ERR_MEMORY. */
+/* A list of setWatches(2). Below, `node` is the current node at one of its paths, or NULL. */
 struct watch_again {
     enum watch_list list;
     uint32_t conn;
     int64_t relative_zxid;
 };
+/* The modes that watch_set_again would add; 0 if the client has missed an event instead. */
+uint32_t watch_again_modes(const struct watch_again *again, const struct node *node);
+/* Handle one path. Either *event is the event that the client has missed since relative_zxid (send
+ * it immediately), or *event = EVENT_NONE and the watch is set. Errors: ERR_MEMORY. */
 enum err watch_set_again(struct watch_table *table, const struct watch_again *again,
                          struct span path, const struct node *node, enum zk_event *event);
 
@@ -101,6 +103,16 @@ struct watch_counts {
     uint64_t data_conns, data_paths, data_watches;
 };
 void watch_count(const struct watch_table *table, struct watch_counts *counts);
+/* The totals as they would be after watch_add. They include retired watches. */
+struct watch_usage {
+    bool grows;          /* the connection does not have these modes on the path yet */
+    uint64_t watches;    /* as struct watch_counts, but without the new one */
+    uint64_t own_paths;  /* that this connection watches */
+    uint64_t path_bytes; /* of all watched paths, each counted once */
+};
+struct watch_usage watch_predict(const struct watch_table *table, uint32_t conn, struct span path,
+                                 uint32_t modes);
+uint64_t watch_path_bytes(const struct watch_table *table);
 /* The first watching connection >= `from`. */
 bool watch_conn_seek(const struct watch_table *table, uint32_t from, uint32_t *conn);
 /* Watches of one connection by age: start with NULL. The cursor is valid until the table

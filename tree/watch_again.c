@@ -40,6 +40,11 @@ static uint32_t watch_list_modes(enum watch_list list)
     UNREACHABLE();
 }
 
+uint32_t watch_again_modes(const struct watch_again *again, const struct node *node)
+{
+    return watch_missed(again, node) == EVENT_NONE ? watch_list_modes(again->list) : 0;
+}
+
 enum err watch_set_again(struct watch_table *table, const struct watch_again *again,
                          struct span path, const struct node *node, enum zk_event *event)
 {

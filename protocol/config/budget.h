@@ -4,7 +4,7 @@
  * followers. A proposal in flight is in memory several times (in the history, for the log, for each
  * follower), so its share is small. The key defaults to a quarter of the memory of the machine or
  * control group, which the driver adds to the configuration (`terrarium.fact.memory`).
- * protocol/request/README.md shows where the bytes go. */
+ * protocol/bounds.md lists every queue and table with its bound. */
 #ifndef PROTOCOL_CONFIG_BUDGET_H
 #define PROTOCOL_CONFIG_BUDGET_H
 
@@ -18,6 +18,9 @@
 
 #define BUDGET_MULTI_READ_FRAMES 8 /* any budget has room for this many times jute.maxbuffer */
 #define BUDGET_MULTI_READ_LEAST  (INT64_C(8) << 20)
+
+constexpr uint64_t BUDGET_PACKET_LEAST = UINT64_C(32) << 20;
+constexpr uint64_t BUDGET_PATHS_LEAST = UINT64_C(32) << 20;
 
 /* 1/`part` of the budget, but always enough for `frames` requests of the maximum size. */
 static inline uint64_t budget_part(const struct config *config, uint32_t part, uint32_t frames)
@@ -102,6 +105,31 @@ static inline uint64_t budget_copies(const struct config *config)
 static inline uint64_t budget_behind(const struct config *config)
 {
     return budget_part(config, 4, 4);
+}
+
+/* Small packets that overtake a link's queue, while the peer reads nothing. */
+static inline uint64_t budget_ahead(const struct config *config)
+{
+    return budget_part(config, 4, 4);
+}
+
+/* One packet of a learner. The least has room for the heartbeats of over two million sessions. */
+static inline uint64_t budget_packet(const struct config *config)
+{
+    return MAX(budget_part(config, 1, 4), BUDGET_PACKET_LEAST);
+}
+
+/* Requests that wait at an observer master for its link to the leader. */
+static inline uint64_t budget_relayed(const struct config *config, uint32_t members)
+{
+    return 4u * budget_waiting(config, members);
+}
+
+/* The distinct paths that clients watch. */
+static inline uint64_t budget_watch_paths(const struct config *config)
+{
+    return config->watch_path_bytes != 0 ? (uint64_t)config->watch_path_bytes
+                                         : MAX((uint64_t)config->buffer_bytes, BUDGET_PATHS_LEAST);
 }
 
 #endif

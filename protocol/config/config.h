@@ -111,6 +111,7 @@
     X(peer_queue_bytes, "terrarium.peerQueueBytes", 65536, 16, 1073741824) /* zab_link.h */       \
     X(step_work, "terrarium.stepWork", 16384, 1, INT32_MAX)                                       \
     X(watches_max, "terrarium.maxWatches", 10000000, 1, INT64_MAX)                                \
+    X(watch_path_bytes, "terrarium.watchPathBytes", 0, 0, INT64_MAX) /* see budget.h */           \
     X(nodes_max, "terrarium.maxNodes", 100000000, 1, INT64_MAX)                                   \
     X(counter_max, "terrarium.maxZxidCounter", 4294967294, 1, 4294967294) /* then a new epoch */  \
     X(silence_ms, "terrarium.electionSilenceMs", 5000, 100, INT32_MAX)                            \

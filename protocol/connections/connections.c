@@ -70,7 +70,8 @@ struct connections_options connections_options_of(const struct config *config)
     options.large_bytes =
         config->large_request_bytes > 0 ? (uint32_t)config->large_request_bytes : 0;
     options.large_total_bytes = (uint32_t)config->large_requests_bytes;
-    options.watches_max = (uint64_t)config->watches_max;
+    options.watch_limits = (struct watch_limits){.count = (uint64_t)config->watches_max,
+                                                 .path_bytes = budget_watch_paths(config)};
     options.locals_max = (uint64_t)config->sessions_max;
     options.enforce_leases = config->confirm_heartbeats;
     options.strict_leases = config->strict_leases;

@@ -58,6 +58,7 @@
 #include "base/step.h"
 #include "protocol/config/config.h"
 #include "protocol/connections/report.h"
+#include "protocol/connections/watch_limits.h"
 #include "protocol/metrics.h"
 #include "protocol/reason.h"
 #include "protocol/request/request.h"
@@ -73,21 +74,21 @@ struct connections_options {
     uint32_t tick_ms;
     uint32_t session_min_ms, session_max_ms; /* minSessionTimeout, maxSessionTimeout */
     uint32_t frame_max;                      /* jute.maxbuffer */
-    uint32_t outstanding_max;     /* globalOutstandingLimit; see connections_set_outstanding */
-    uint64_t request_bytes_max;   /* of all outstanding requests (budget.h) */
-    uint32_t connections_max;     /* maxCnxns; 0 = no limit */
-    uint32_t queue_max;           /* requests of one connection that wait or are in flight */
-    uint32_t pause_bytes;         /* undrained bytes at which a connection is paused */
-    uint64_t held_bytes_max;      /* held for a paused connection; above it, it is closed */
-    uint64_t unread_bytes_max;    /* of all connections; above it, large reads wait (budget.h) */
-    uint64_t client_bytes_max;    /* the last resort (budget.h) */
-    uint32_t idle_ms;             /* nio.sessionlessCnxnTimeout */
-    uint32_t per_host_max;        /* maxClientCnxns; 0 = no limit */
-    uint32_t throttle_max;        /* request_throttle_max_requests; 0 = off */
-    uint32_t throttled_wait_ms;   /* throttled_op_wait_time; 0 = off */
-    uint32_t large_bytes;         /* largeRequestThreshold; 0 = off */
-    uint32_t large_total_bytes;   /* largeRequestMaxBytes: of all large ones in flight */
-    uint64_t watches_max;         /* terrarium.maxWatches; 0: no limit */
+    uint32_t outstanding_max;   /* globalOutstandingLimit; see connections_set_outstanding */
+    uint64_t request_bytes_max; /* of all outstanding requests (budget.h) */
+    uint32_t connections_max;   /* maxCnxns; 0 = no limit */
+    uint32_t queue_max;         /* requests of one connection that wait or are in flight */
+    uint32_t pause_bytes;       /* undrained bytes at which a connection is paused */
+    uint64_t held_bytes_max;    /* held for a paused connection; above it, it is closed */
+    uint64_t unread_bytes_max;  /* of all connections; above it, large reads wait (budget.h) */
+    uint64_t client_bytes_max;  /* the last resort (budget.h) */
+    uint32_t idle_ms;           /* nio.sessionlessCnxnTimeout */
+    uint32_t per_host_max;      /* maxClientCnxns; 0 = no limit */
+    uint32_t throttle_max;      /* request_throttle_max_requests; 0 = off */
+    uint32_t throttled_wait_ms; /* throttled_op_wait_time; 0 = off */
+    uint32_t large_bytes;       /* largeRequestThreshold; 0 = off */
+    uint32_t large_total_bytes; /* largeRequestMaxBytes: of all large ones in flight */
+    struct watch_limits watch_limits;
     uint64_t locals_max;          /* sessions that only this server knows */
     uint64_t step_work;           /* terrarium.stepWork */
     uint64_t multi_read_ops;      /* multiRead.maxOps; 0: no limit */
@@ -183,6 +184,9 @@ void connections_discard_held(struct connections *connections, struct fx *fx);
 bool connections_are_kept(const struct connections *connections);
 /* Are clients being kept, and is at least one still connected? */
 bool connections_wait(const struct connections *connections);
+/* Close the session's connection, if it has one, for memory. `why` is a CUT_ text. */
+void connections_evict_session(struct connections *connections, int64_t session, const char *why,
+                               struct fx *fx);
 /* Close the given percentage of connections, each as soon as it has no outstanding request, so that
  * its client moves to another server without loss. Returns the number of connections selected. */
 uint64_t connections_shed(struct connections *connections, uint32_t percentage, struct fx *fx);

@@ -8,6 +8,10 @@
 
 #define AUTH_UNPROVED_BYTES 16384u /* of the ids of a client that enforce.auth still rejects */
 
+/* Of the ids of any client. It has room for the longest id, and for the most ids of usual
+ * length. */
+constexpr size_t AUTH_BYTES_MAX = 2 * WIRE_ID_MAX;
+
 struct wire_vector conn_auth_ids(const struct connection *connection)
 {
     return (struct wire_vector){.items = bytes_span(&connection->auth.encoded),
@@ -59,7 +63,8 @@ static enum err conn_auth_put(struct connections *connections, struct connection
     if (conn_auth_has(connection, scheme, id)) {
         return ERR_OK;
     }
-    if (connection->auth.who.id_count >= WIRE_AUTHINFO_MAX || id.len > WIRE_ID_MAX) {
+    if (connection->auth.who.id_count >= WIRE_AUTHINFO_MAX || id.len > WIRE_ID_MAX ||
+        before + id.len > AUTH_BYTES_MAX) {
         return ERR_LONG;
     }
     if (before + id.len > AUTH_UNPROVED_BYTES && span_is(scheme, "digest") &&

@@ -1,5 +1,5 @@
-/* connections_evict.c - the only cases in which a connection is closed for memory: its client is
- * frozen, it has reached terrarium.sendLimitBytes, or all clients have reached the last resort. */
+/* connections_evict.c - closes connections for memory. The CUT_ texts in protocol/trace.h are the
+ * only cases. */
 #include "base/ensure.h"
 #include "base/minmax.h"
 #include "protocol/connections/connections_internal.h"
@@ -43,6 +43,16 @@ void conn_evict(struct connections *connections, struct connection *connection, 
     }
     conn_refuse(connections, connection,
                 strcmp(why, CUT_FROZEN) == 0 ? REASON_CLIENT_FROZEN : REASON_CLIENT_MEMORY, fx);
+}
+
+void connections_evict_session(struct connections *connections, int64_t session, const char *why,
+                               struct fx *fx)
+{
+    struct connection *connection = connections_find_session(connections, session);
+
+    if (connection != nullptr) {
+        conn_evict(connections, connection, why, fx);
+    }
 }
 
 /* Neither side has moved a byte for 2/3 T. A client that runs would time out now anyway. */

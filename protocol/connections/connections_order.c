@@ -92,7 +92,9 @@ static bool conn_answer_read(struct connections *connections, struct connection 
     if (conn_try_read(connections, connection, &item, span_make(item.bytes, item.len), fx)) {
         return true;
     }
-    conn_queue_set_progress(connection, item.paths_done);
+    if (connection->phase != CONN_DEAD) {
+        conn_queue_set_progress(connection, item.paths_done);
+    }
     return false;
 }
 

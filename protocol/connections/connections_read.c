@@ -8,7 +8,7 @@ static struct reply_context read_context(const struct connections *connections,
 {
     return (struct reply_context){.tree = connections->role.tree,
                                   .watches = connections->watches,
-                                  .watches_max = connections->options.watches_max,
+                                  .watch_limits = connections->options.watch_limits,
                                   .zxid = connections->zxid,
                                   .conn = connection->conn,
                                   .session = connection->session.id,
@@ -123,6 +123,10 @@ bool conn_try_read(struct connections *connections, struct connection *connectio
         code = reply_read(&context, &item->header, record, out);
     } else {
         reply_header(out, item->header.xid, context.zxid, code);
+    }
+    if (code == REPLY_NO_ROOM) {
+        conn_evict(connections, connection, CUT_WATCHES, fx);
+        return false;
     }
     if (code == REPLY_IS_LARGE) {
         if (!read_admit(connections, connection, &context.value, &value, fx)) {

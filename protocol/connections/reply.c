@@ -54,14 +54,13 @@ static int32_t reply_find(const struct reply_context *context, struct span path,
     return reply_may(context, *node, PERM_READ) ? ZK_OK : ZK_NOAUTH;
 }
 
-/* False: this server has too many watches. (setWatches is never refused: they existed before.) */
+/* False: this server has no room for the watch. */
 static bool reply_watch(const struct reply_context *context, struct span path, uint32_t modes,
                         struct bytes *out)
 {
-    struct watch_counts counts;
+    const struct watch_wish wish = {.conn = context->conn, .path = path, .modes = modes};
 
-    watch_count(context->watches, &counts);
-    if (context->watches_max > 0 && counts.watches >= context->watches_max) {
+    if (!watch_limits_admit(context->watch_limits, context->watches, &wish)) {
         return false;
     }
     if (watch_add(context->watches, context->conn, path, modes) != ERR_OK) {
@@ -384,6 +383,14 @@ static int32_t reply_record(struct reply_context *context, const struct wire_req
     }
 }
 
+static bool reply_may_restore(const struct reply_context *context, struct span path, uint32_t modes)
+{
+    const struct watch_wish wish = {
+        .conn = context->conn, .path = path, .modes = modes, .is_restored = true};
+
+    return modes == 0 || watch_limits_admit(context->watch_limits, context->watches, &wish);
+}
+
 /* DataTree.setWatches: send missed events at once and set the other watches. A null list stops
  * processing with an error; the earlier lists keep their effect. */
 static int32_t reply_set_watches(struct reply_context *context, const struct wire_request *op,
@@ -418,6 +425,9 @@ static int32_t reply_set_watches(struct reply_context *context, const struct wir
             if (wire_is_null(path)) {
                 return ZK_MARSHALLINGERROR;
             }
+            if (!reply_may_restore(context, path, watch_again_modes(&again, node))) {
+                return REPLY_NO_ROOM;
+            }
             if (watch_set_again(context->watches, &again, path, node, &event) != ERR_OK) {
                 out->failed = true;
                 return ZK_OK;
@@ -444,7 +454,7 @@ int32_t reply_read(struct reply_context *context, const struct wire_request_head
     } else if (op.type == OP_SET_WATCHES || op.type == OP_SET_WATCHES2) {
         code = reply_set_watches(context, &op, out);
     }
-    if (code == REPLY_UNFINISHED) {
+    if (code == REPLY_UNFINISHED || code == REPLY_NO_ROOM) {
         return code;
     }
     frame = wire_frame_begin(out);

@@ -9,6 +9,7 @@
 #define PROTOCOL_CONNECTIONS_REPLY_H
 
 #include "base/bytes.h"
+#include "protocol/connections/watch_limits.h"
 #include "protocol/metrics.h"
 #include "protocol/wire/wire_client.h"
 #include "tree/tree.h"
@@ -44,14 +45,15 @@ enum reply_large {
 /* Results of reply_read that are no enum zk_code. */
 #define REPLY_IS_LARGE   1
 #define REPLY_UNFINISHED 2 /* a setWatches has more paths; only events were appended */
+#define REPLY_NO_ROOM    3 /* a setWatches exceeds the limits; the connection must be closed */
 
 /* The inputs for building a reply. */
 struct reply_context {
     const struct tree *tree;
     struct watch_table *watches;
-    uint64_t watches_max; /* terrarium.maxWatches; 0: no limit */
-    int64_t zxid;         /* last applied: into the reply header */
-    uint32_t conn;        /* in the watch table */
+    struct watch_limits watch_limits;
+    int64_t zxid;  /* last applied: into the reply header */
+    uint32_t conn; /* in the watch table */
     int64_t session;
     const struct acl_who *who; /* of the connection */
     struct metrics *metrics;   /* counts reads; may be NULL */

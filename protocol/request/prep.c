@@ -6,6 +6,9 @@
 
 #define PREP_MULTI_ERROR_BYTES 12u /* of an op that failed: type, length, code */
 
+/* A learner can close any id, so the time for which ended sessions are kept is no bound. */
+constexpr uint64_t PREP_ENDED_MAX = 1u << 20;
+
 struct prep_options prep_options_default(bool ensemble)
 {
     return (struct prep_options){
@@ -86,7 +89,8 @@ bool prep_session_ended(struct prep *prep, int64_t session, uint64_t now_us)
     if (prep->locals == NULL) {
         return true; /* an unknown session cannot be mistaken for a local one */
     }
-    while ((ended = ring_at(&prep->ended, 0)) != NULL && ended->until_us <= now_us) {
+    while ((ended = ring_at(&prep->ended, 0)) != NULL &&
+           (ended->until_us <= now_us || ring_count(&prep->ended) >= PREP_ENDED_MAX)) {
         (void)map_take(&prep->ended_ids, (uint64_t)ended->session);
         ring_pop(&prep->ended);
     }

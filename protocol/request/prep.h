@@ -44,7 +44,7 @@ struct prep_options {
     bool close_paths;    /* zookeeper.closeSessionTxn.enabled: closeSession lists its ephemerals */
     bool reconfig;       /* reconfigEnabled */
     uint64_t sessions_max; /* terrarium.maxSessions: createSession fails above it */
-    uint64_t nodes_max;    /* terrarium.maxNodes, without those in flight; 0: no limit */
+    uint64_t nodes_max;    /* terrarium.maxNodes, with those in flight; 0: no limit */
     int64_t unused_ms;     /* znode.container.maxNeverUsedIntervalMs */
     uint32_t txn_max;      /* jute.maxbuffer + extrasize, which is what Apache reads back */
     uint64_t late_us;      /* maximum transit time of a learner's requests */

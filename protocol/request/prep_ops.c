@@ -294,7 +294,7 @@ static int32_t prep_create(struct prep *prep, const struct wire_request *op, int
         return ZK_BADARGUMENTS;
     }
     if (prep->options.nodes_max > 0 &&
-        tree_node_count(prep->view.tree) >= prep->options.nodes_max) {
+        prep_view_node_count(&prep->view) >= prep->options.nodes_max) {
         return ZK_QUOTAEXCEEDED;
     }
     code = prep_check_quota(prep, path,

@@ -254,6 +254,7 @@ enum err prep_view_put(struct prep_view *view, const struct prep_change *change)
     }
     if (ring_count(&view->touches) == 0) {
         view->digest = tree_digest(view->tree);
+        view->node_count = tree_node_count(view->tree);
     }
     retired = change->new_acl || !next.exists;
     if (!next.exists) {
@@ -271,6 +272,7 @@ enum err prep_view_put(struct prep_view *view, const struct prep_change *change)
     }
     view->digest += next.crc;
     view->digest -= record->state.exists ? record->state.crc : 0;
+    view->node_count = view->node_count + next.exists - record->state.exists;
     record->state = next;
     return ERR_OK;
 no_memory:
@@ -327,6 +329,7 @@ void prep_view_rollback(struct prep_view *view)
         }
         view->digest -= record->state.exists ? record->state.crc : 0;
         view->digest += undo->state.exists ? undo->state.crc : 0;
+        view->node_count = view->node_count + undo->state.exists - record->state.exists;
         record->state = undo->state;
         ring_pop_back(&view->undo);
         ring_pop_back(&view->touches);
@@ -338,6 +341,11 @@ void prep_view_rollback(struct prep_view *view)
 uint64_t prep_view_digest(const struct prep_view *view)
 {
     return ring_count(&view->touches) > 0 ? view->digest : tree_digest(view->tree);
+}
+
+uint64_t prep_view_node_count(const struct prep_view *view)
+{
+    return ring_count(&view->touches) > 0 ? view->node_count : tree_node_count(view->tree);
 }
 
 static bool prep_state_is_of(const struct prep_state *state, int64_t session)

@@ -37,7 +37,8 @@ struct prep_view {
     struct ring touches;
     struct ring undo;
     uint64_t seed;
-    uint64_t digest; /* of the tree with everything in flight; valid while there are touches */
+    uint64_t digest;     /* of the tree with everything in flight; valid while there are touches */
+    uint64_t node_count; /* likewise */
     bool digest_on;
     bool saving; /* a multi is being prepared */
 };
@@ -68,6 +69,9 @@ void prep_view_rollback(struct prep_view *view);
 
 /* Digest of the tree with everything in flight. */
 uint64_t prep_view_digest(const struct prep_view *view);
+
+/* The number of its znodes. */
+uint64_t prep_view_node_count(const struct prep_view *view);
 
 /* Encode the paths of the ephemerals that `session` will have, oldest first, as in txn_paths.
  * Returns their count. */

@@ -62,4 +62,14 @@ bool request_is_write(int32_t op);
 struct request *request_copy(struct mem *mem, const struct request *request);
 void request_drop(struct mem *mem, struct request *request);
 
+/* Each write carries the identities of its client, whose encoding has `len` bytes. This is what
+ * they count against a budget. Ordinary ones count nothing, because the number of requests is
+ * limited. */
+static inline uint32_t request_counted_id_bytes(size_t len)
+{
+    constexpr size_t ORDINARY_BYTES = 1024;
+
+    return len > ORDINARY_BYTES ? (uint32_t)len : 0;
+}
+
 #endif

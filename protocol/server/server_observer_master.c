@@ -1,7 +1,11 @@
 /* server_observer_master.c - a follower that serves observers: it forwards their requests to the
  * leader. */
+#include "protocol/config/budget.h"
 #include "protocol/server/server_state.h"
 #include "protocol/wire/wire_quorum.h"
+
+/* Heartbeats that wait for the leader's next PING. The reply must fit into one packet. */
+constexpr uint64_t MASTER_TOUCHES_MAX = 2u << 20;
 
 /* Where this server accepts observers; empty if it does not. The bytes belong to `fx`. */
 static struct span master_address(const struct server *server, struct fx *fx)
@@ -65,11 +69,26 @@ void server_forward(struct server *server, struct fx *fx, const struct request *
     zab_learner_forward(&server->learner, fx, out);
 }
 
+/* Drop the observer, and return true, if the link to the leader has no room for its request. */
+static bool master_refuses(struct server *server, struct fx *fx, const struct zab_event *event)
+{
+    if (!server->learner.connected ||
+        zab_link_unsent(&server->learner.wire) <=
+            budget_relayed(&server->config, server->members.ensemble.committed->count)) {
+        return false;
+    }
+    zab_leader_refuse(&server->observer_master.leader, fx, event->conn, REASON_TOO_MANY_REQUESTS);
+    return true;
+}
+
 static void master_on_request(struct server *server, struct fx *fx, const struct zab_event *event)
 {
     struct zab_leader *master = &server->observer_master.leader;
     struct request request;
 
+    if (master_refuses(server, fx, event)) {
+        return;
+    }
     if (request_from_learner(event->bytes, &event->auth, event->owner, &request) != ERR_OK) {
         zab_leader_refuse(master, fx, event->conn, REASON_REQUEST_MALFORMED);
         return;
@@ -96,6 +115,9 @@ static void master_on_revalidate(struct server *server, struct fx *fx,
                                &event->revalidate);
         return;
     }
+    if (master_refuses(server, fx, event)) {
+        return;
+    }
     if (observer_master_push_ask(&server->observer_master, waiter) != ERR_OK) {
         zab_leader_refuse(&server->observer_master.leader, fx, event->conn,
                           REASON_TOO_MANY_REVALIDATIONS);
@@ -107,12 +129,19 @@ static void master_on_revalidate(struct server *server, struct fx *fx,
 }
 
 /* These sessions are reported to the leader in the reply to its next PING. */
-static void master_on_touches(struct server *server, struct span rest)
+static void master_on_touches(struct server *server, struct fx *fx, const struct zab_event *event)
 {
+    struct span rest = event->bytes;
     struct wire_touch touch;
 
     while (wire_touch_next(&rest, &touch)) {
         uint64_t seen = UINT64_MAX; /* each observer lists a session once between two pings */
+
+        if (ring_count(&server->touches.items) >= MASTER_TOUCHES_MAX) {
+            zab_leader_refuse(&server->observer_master.leader, fx, event->conn,
+                              REASON_TOO_MANY_HEARTBEATS);
+            return;
+        }
         session_touches_put(&server->touches,
                             (struct session_touch){.session = touch.session,
                                                    .timeout_ms = touch.timeout_ms > 0
@@ -136,7 +165,7 @@ void server_on_observer_bytes(struct server *server, struct fx *fx, const struct
         } else if (event.kind == ZAB_REVALIDATE) {
             master_on_revalidate(server, fx, &event);
         } else if (event.kind == ZAB_TOUCHES) {
-            master_on_touches(server, event.bytes);
+            master_on_touches(server, fx, &event);
         } else if (event.kind == ZAB_CONFIRM) {
             server_confirm_for_observer(server, fx, &event);
         }

@@ -74,8 +74,14 @@ void server_release_renewals(struct server *server, struct fx *fx, const struct 
 void server_on_verdict(struct server *server, struct fx *fx, const struct input *in,
                        const struct wire_revalidate *reply)
 {
-    struct server_renewal *renewal = ring_push(&server->renewals);
+    const uint64_t most = SERVER_RENEWALS_MAX + (uint64_t)server->config.accepted_max;
+    struct server_renewal *renewal;
 
+    if (ring_count(&server->renewals) >= most) {
+        zab_learner_give_up(&server->learner, REASON_TOO_MANY_REVALIDATIONS);
+        return;
+    }
+    renewal = ring_push(&server->renewals);
     if (renewal == NULL) {
         server_halt_out_of_memory(fx);
         return;

@@ -71,6 +71,9 @@ enum server_phase {
 };
 
 /* server_confirm.c */
+/* So many answered revalidations may wait for a commit. */
+constexpr uint64_t SERVER_RENEWALS_MAX = 65536;
+
 struct server_confirm {
     bool requested;       /* a batch of heartbeats is being confirmed */
     uint64_t round;       /* leader: the quorum round that confirms it */
@@ -300,6 +303,8 @@ void server_turns_init(struct server *server);
 void server_lead_request(struct server *server, struct fx *fx, const struct input *in,
                          const struct request *request, uint32_t conn);
 void server_take_turns(struct server *server, struct fx *fx, const struct input *in);
+/* Could server_take_turns execute a request now? */
+bool server_has_turn(const struct server *server);
 /* Has this learner stopped reading from its leader, because its own disk is slower? */
 bool server_holds_leader(const struct server *server);
 /* Count a packet of `bytes` received from the leader. */

@@ -25,7 +25,8 @@ void server_turns_init(struct server *server)
 /* The memory that a queued request uses; never 0. */
 static uint64_t turn_size(const struct request *request)
 {
-    return sizeof(*request) + request->body.len;
+    return sizeof(*request) + request->body.len +
+           request_counted_id_bytes(request->auth_ids.items.len);
 }
 
 static void turn_pop(struct server *server)
@@ -43,7 +44,7 @@ static bool turn_must_wait(const struct server *server)
 {
     uint64_t changes = prep_pending(server->prep);
 
-    return server->successor_sid != -1 ||
+    return server->successor_sid != -1 || ring_count(&server->renewals) >= SERVER_RENEWALS_MAX ||
            zab_leader_flight(&server->leader) > budget_flight(&server->config) ||
            (changes > TURN_CHANGES_LEAST && changes > server_changes_max(server));
 }
@@ -102,6 +103,11 @@ void server_lead_request(struct server *server, struct fx *fx, const struct inpu
     } else {
         turn_wait(server, fx, request, conn);
     }
+}
+
+bool server_has_turn(const struct server *server)
+{
+    return server->waiting_bytes > 0 && server_is_in_charge(server) && !turn_must_wait(server);
 }
 
 void server_take_turns(struct server *server, struct fx *fx, const struct input *in)

@@ -1,5 +1,6 @@
 /* server_work.c - the path of requests and transactions through a server that has a role. */
 #include "base/ensure.h"
+#include "protocol/config/budget.h"
 #include "protocol/namespaces.h"
 #include "protocol/server/server_state.h"
 #include "protocol/wire/wire_quorum.h"
@@ -330,6 +331,9 @@ void server_on_learner_bytes(struct server *server, struct fx *fx, const struct 
         if (event.kind != ZAB_NOTHING) {
             server_on_learner_event(server, fx, in, &event);
         }
+        if (server->learner.connected && zab_link_is_flooded(&server->learner.wire)) {
+            zab_learner_give_up(&server->learner, REASON_REPLIES_UNREAD);
+        }
     }
     fx->taken = in->bytes.span.len - rest.len;
 }
@@ -379,6 +383,19 @@ static bool server_apply_txn(struct server *server, struct fx *fx, const struct 
     return true;
 }
 
+/* A learner can close an id before it opens it. The closeSession has then removed the timer of the
+ * new session, which would neither expire nor count for terrarium.maxSessions. Returns false if
+ * memory ran out. */
+static bool server_track(struct server *server, const struct txn *opening, uint64_t now_us)
+{
+    const int64_t session = opening->header.client_id;
+    struct session_view view;
+
+    return session_tracker_view(&server->tracker, session, &view) ||
+           session_tracker_add(&server->tracker, session, (uint32_t)MAX(opening->timeout_ms, 0),
+                               now_us) == ERR_OK;
+}
+
 static void server_after_apply(struct server *server, struct fx *fx, const struct input *in,
                                const struct txn *txn)
 {
@@ -401,6 +418,10 @@ static void server_after_apply(struct server *server, struct fx *fx, const struc
         prep_applied(server->prep, txn->header.zxid);
         metrics_count(&server->metrics, METRIC_CHANGES_REMOVED,
                       pending - prep_pending(server->prep));
+        if (txn->header.type == OP_CREATE_SESSION && !server_track(server, txn, in->mono_us)) {
+            server_halt_out_of_memory(fx);
+            return;
+        }
         if (txn->header.type == OP_CLOSE_SESSION) {
             session_tracker_remove(&server->tracker, txn->header.client_id);
             if (!prep_session_ended(server->prep, txn->header.client_id, in->mono_us)) {
@@ -519,6 +540,21 @@ static void server_commit_alone(struct server *server, struct fx *fx)
     }
 }
 
+/* Flow control forgets the writes of a connection that has closed, although they still wait here.
+ * So clients that write and disconnect could queue any number. The requests that open and close
+ * sessions are small, and the client port expects their results. */
+static bool server_is_overrun(const struct server *server, const struct request *request)
+{
+    const uint64_t forwarded_bytes =
+        server->learner.connected ? zab_link_unsent(&server->learner.wire) : 0;
+    const uint32_t members = server->members.ensemble.committed->count;
+
+    return request->kind == REQUEST_WRITE && request->op != OP_CREATE_SESSION &&
+           request->op != OP_CLOSE_SESSION &&
+           server->waiting_bytes + forwarded_bytes >
+               budget_clients(&server->config) + budget_relayed(&server->config, members);
+}
+
 /* Execute or forward the requests of clients, and answer syncs that are done. */
 static void server_take_requests(struct server *server, struct fx *fx, const struct input *in)
 {
@@ -527,6 +563,10 @@ static void server_take_requests(struct server *server, struct fx *fx, const str
     while (server_is_serving(server) && connections_next_request(server->connections, &request)) {
         if (server->prep != NULL && !server_is_in_charge(server)) {
             continue; /* the leader has just retired: its clients are cut off in this step */
+        }
+        if (server_is_overrun(server, &request)) {
+            connections_evict_session(server->connections, request.session, CUT_BACKLOG, fx);
+            continue;
         }
         server_submit(server, fx, in, &request);
     }
@@ -561,6 +601,10 @@ void server_work(struct server *server, struct fx *fx, const struct input *in)
     }
     /* Repeat, since replies may release writes that waited: no later input would start these. */
     do {
+        if (server_has_turn(server)) {
+            server_take_turns(server, fx, in);
+        }
         server_take_requests(server, fx, in);
-    } while (server_is_serving(server) && connections_has_request(server->connections));
+    } while (server_is_serving(server) &&
+             (connections_has_request(server->connections) || server_has_turn(server)));
 }

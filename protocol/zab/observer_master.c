@@ -168,7 +168,8 @@ static enum err master_push(struct ring *ring, struct zab_waiter waiter)
 {
     struct zab_waiter *item;
 
-    if (ring_count(ring) >= ASKERS_MAX) {
+    /* The limits of the client port bound this server's own requests, which it cannot refuse. */
+    if (waiter.owner != 0 && ring_count(ring) >= ASKERS_MAX) {
         return ERR_BUSY;
     }
     item = ring_push(ring);

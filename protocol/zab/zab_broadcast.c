@@ -539,7 +539,9 @@ enum err zab_leader_sync(struct zab_leader *leader, struct fx *fx, uint32_t conn
 {
     struct zab_barrier *barrier;
 
-    if (leader->phase != LEADER_BROADCAST || ring_count(&leader->barriers) >= BARRIERS_MAX) {
+    /* The limits of the client port bound the leader's own syncs, which it cannot refuse. */
+    if (leader->phase != LEADER_BROADCAST ||
+        (owner != 0 && ring_count(&leader->barriers) >= BARRIERS_MAX)) {
         return ERR_BUSY;
     }
     barrier = ring_push(&leader->barriers);

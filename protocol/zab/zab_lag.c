@@ -126,11 +126,17 @@ static uint64_t lag_memory_bytes(const struct zab_leader *leader, const struct z
 {
     uint64_t observers = 0;
 
-    /* A quorum may need this learner, and must not depend on lag files. The limits of the history
-     * and of the proposals in flight bound its queue. */
-    if (leader->phase != LEADER_BROADCAST ||
-        (!peer->observer && peer->acked >= leader->committed)) {
+    /* A quorum may need this learner, and must not depend on lag files. Until the leader serves, it
+     * answers no request, so the limit of the history bounds the queue. */
+    if (leader->phase != LEADER_BROADCAST) {
         return UINT64_MAX;
+    }
+    /* Later, a correct follower's queue has the proposals in flight, with headers that are smaller
+     * than they are, and a few commits and replies. A faulty one can ask for any number of replies,
+     * or acknowledge proposals that it has not read. */
+    if (!peer->observer && peer->acked >= leader->committed) {
+        return 2u * zab_leader_flight(leader) +
+               MAX(budget_lag(leader->deps.config), budget_part(leader->deps.config, 8, 1));
     }
     if (!peer->observer) {
         return budget_lag(leader->deps.config);
@@ -178,6 +184,10 @@ static void lag_end_step(struct zab_leader *leader, struct fx *fx, struct zab_pe
 {
     struct zab_link *wire = &peer->wire;
 
+    if (zab_link_is_flooded(wire)) {
+        zab_peer_drop(leader, fx, peer, REASON_REPLIES_UNREAD);
+        return;
+    }
     if (wire->paused) {
         zab_sync_queue_commits(leader, fx, peer);
     }

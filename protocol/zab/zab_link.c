@@ -1,5 +1,6 @@
 #include "protocol/zab/zab_link.h"
 #include "base/minmax.h"
+#include "protocol/config/budget.h"
 
 /* After a corrupt length, the peer's pings look like parts of a long packet. They are far less. */
 #define PARTIAL_STEP_BYTES 4096u
@@ -93,6 +94,11 @@ static bool link_must_hold(const struct zab_link *link)
     return link->paused || zab_queue_bytes(&link->held) > 0 || !link_driver_has_room(link);
 }
 
+bool zab_link_is_flooded(const struct zab_link *link)
+{
+    return link->ahead_bytes > budget_ahead(link->config);
+}
+
 uint64_t zab_link_unsent(const struct zab_link *link)
 {
     return link->queued_bytes + zab_queue_bytes(&link->held);
@@ -162,6 +168,7 @@ void zab_link_send_ahead(struct zab_link *link, struct fx *fx, struct span lent)
     if (zab_link_is_fenced(link)) {
         zab_link_send(link, fx, lent);
     } else {
+        link->ahead_bytes += link_driver_has_room(link) ? 0 : lent.len;
         link_give(link, fx, lent);
     }
 }
@@ -236,6 +243,7 @@ void zab_link_on_drained(struct zab_link *link, struct fx *fx, const struct inpu
     }
     link_measure_speed(link, in->mono_us);
     link->queued_bytes = in->drained.queued;
+    link->ahead_bytes = MIN(link->ahead_bytes, in->drained.queued);
     link_release(link, fx);
 }
 

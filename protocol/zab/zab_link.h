@@ -26,6 +26,7 @@ struct zab_link {
     bool paused;           /* all packets are held, except those that are sent ahead */
     uint64_t queued_bytes; /* in the driver at the last IN_DRAINED, or given to it since */
     uint64_t extra_bytes;  /* what the driver may have beyond terrarium.peerQueueBytes */
+    uint64_t ahead_bytes;  /* sent ahead although the driver had enough, and perhaps still there */
     uint64_t carried_bytes, carried_since_us; /* the socket has taken so much since then */
     bool draining;                            /* an IN_DRAINED is requested */
     bool blocked;                             /* as the last one reported it */
@@ -64,6 +65,9 @@ bool zab_link_refill(struct zab_link *link, struct fx *fx);
 
 /* Has the driver enough for now? An IN_DRAINED then follows when the peer has taken enough. */
 bool zab_link_is_full(const struct zab_link *link);
+/* Does the peer provoke packets that are sent ahead, without reading them? No other limit applies
+ * to those, so the owner must close the link. */
+bool zab_link_is_flooded(const struct zab_link *link);
 /* The output that has not reached the socket. It is exact at an IN_DRAINED, and too high later. */
 uint64_t zab_link_unsent(const struct zab_link *link);
 /* If output waits for the peer, request an IN_DRAINED that shows whether it makes progress. */

@@ -479,6 +479,150 @@ START_TEST(test_configuration_reaches_the_limits)
 }
 END_TEST
 
+START_TEST(test_the_identities_of_a_connection_are_bounded_in_bytes)
+{
+    static char name[50000];
+    struct pipe_options options = pipe_options_default();
+    struct pipe *pipe = pipe_make(&options);
+    struct wire_request auth = {.type = OP_AUTH, .scheme = span_text("digest")};
+
+    (void)pipe_connect(pipe, 0, 4000);
+    for (int count = 1; count <= 3; count++) {
+        memset(name, 'a' + count, sizeof name);
+        auth.data = span_make(name, sizeof name);
+        pipe_send(pipe, 0, -4, &auth);
+        ck_assert_int_eq(pipe_expect(pipe, 0, -4, nullptr, OP_AUTH),
+                         count < 3 ? ZK_OK : ZK_AUTHFAILED);
+    }
+    pipe_drop(pipe);
+}
+END_TEST
+
+/* Each write carries them to the leader. */
+START_TEST(test_long_identities_count_for_each_write)
+{
+    static char name[50000];
+    struct pipe_options options = pipe_options_default();
+    struct wire_request auth = {.type = OP_AUTH, .scheme = span_text("digest")};
+    struct wire_request set = pipe_set("/", "x");
+    struct pipe *pipe;
+
+    options.connections.request_bytes_max = 200000;
+    pipe = pipe_make(&options);
+    (void)pipe_connect(pipe, 0, 4000);
+    memset(name, 'a', sizeof name);
+    auth.data = span_make(name, sizeof name);
+    pipe_send(pipe, 0, -4, &auth);
+    pipe->hold = true;
+
+    for (int32_t xid = 1; xid <= 20; xid++) {
+        pipe_send(pipe, 0, xid, &set);
+    }
+
+    ck_assert(pipe->conns[0].throttled);
+    ck_assert_uint_le(pipe->log_count - pipe->log_applied, 5);
+    pipe_drop(pipe);
+}
+END_TEST
+
+START_TEST(test_watched_paths_are_bounded_in_bytes)
+{
+    struct pipe_options options = pipe_options_default();
+    struct wire_request first = pipe_read(OP_EXISTS, "/123456789", true);
+    struct wire_request second = pipe_read(OP_EXISTS, "/abcdefghi", true);
+    struct pipe *pipe;
+
+    options.connections.watch_limits.path_bytes = 19;
+    pipe = pipe_make(&options);
+    (void)pipe_connect(pipe, 0, 4000);
+    (void)pipe_connect(pipe, 1, 4000);
+
+    ck_assert_int_eq(pipe_call(pipe, 0, &first, nullptr), ZK_NONODE);
+    ck_assert_int_eq(pipe_call(pipe, 1, &second, nullptr), ZK_QUOTAEXCEEDED);
+    ck_assert_int_eq(pipe_call(pipe, 1, &first, nullptr), ZK_NONODE); /* they share the path */
+    pipe_call_create(pipe, 1, "/other", 0);
+    pipe_hang_up(pipe, 0);
+    pipe_hang_up(pipe, 1);
+    (void)pipe_connect(pipe, 2, 4000);
+    ck_assert_int_eq(pipe_call(pipe, 2, &second, nullptr), ZK_NONODE);
+    pipe_drop(pipe);
+}
+END_TEST
+
+/* Restore watches on `count` absent paths of ten bytes. Returns whether the connection stays. */
+static bool restore(struct pipe *pipe, uint32_t conn, uint32_t count)
+{
+    struct wire_request request = {.type = OP_SET_WATCHES};
+    struct bytes paths;
+
+    bytes_init(&paths, &pipe->heap.mem);
+    for (uint32_t i = 0; i < count; i++) {
+        char path[32];
+
+        (void)snprintf(path, sizeof path, "/%u-%07u", conn, i);
+        bytes_ustring(&paths, span_text(path));
+    }
+    for (uint32_t list = 0; list < WIRE_WATCH_LISTS; list++) {
+        request.watches.list[list] = wire_vector_empty();
+    }
+    request.watches.list[WATCH_LIST_EXIST] =
+        (struct wire_vector){.items = bytes_span(&paths), .count = count};
+    (void)pipe_connect(pipe, conn, 4000);
+    pipe_send(pipe, conn, XID_SET_WATCHES, &request);
+    bytes_drop(&paths);
+    if (pipe->conns[conn].closed) {
+        pipe_expect_nothing(pipe, conn); /* a reply would tell the client that it has its watches */
+        return false;
+    }
+    ck_assert_int_eq(pipe_expect(pipe, conn, XID_SET_WATCHES, nullptr, OP_SET_WATCHES), ZK_OK);
+    return true;
+}
+
+START_TEST(test_a_client_may_restore_twice_the_limit_of_watches)
+{
+    struct pipe_options options = pipe_options_default();
+    struct pipe *pipe;
+
+    options.connections.watch_limits.count = 3;
+    pipe = pipe_make(&options);
+
+    ck_assert(restore(pipe, 0, 6));
+    ck_assert(restore(pipe, 1, 6));
+    ck_assert(!restore(pipe, 2, 7));
+    pipe_drop(pipe);
+}
+END_TEST
+
+START_TEST(test_restored_watches_of_all_clients_are_bounded)
+{
+    struct pipe_options options = pipe_options_default();
+    struct pipe *pipe;
+
+    options.connections.watch_limits.count = 60000;
+    options.connections.step_work = INT32_MAX;
+    pipe = pipe_make(&options);
+
+    ck_assert(restore(pipe, 0, 60000));
+    ck_assert(restore(pipe, 1, 60000));
+    ck_assert(!restore(pipe, 2, 1));
+    pipe_drop(pipe);
+}
+END_TEST
+
+START_TEST(test_restored_paths_are_bounded_in_bytes)
+{
+    struct pipe_options options = pipe_options_default();
+    struct pipe *pipe;
+
+    options.connections.watch_limits.path_bytes = 30;
+    pipe = pipe_make(&options);
+
+    ck_assert(restore(pipe, 0, 6));
+    ck_assert(!restore(pipe, 1, 1));
+    pipe_drop(pipe);
+}
+END_TEST
+
 Suite *suite_connections_limits(void)
 {
     Suite *suite = suite_create("connections_limits");
@@ -500,6 +644,12 @@ Suite *suite_connections_limits(void)
     tcase_add_test(all, test_an_enforced_scheme_opens_the_door);
     tcase_add_test(all, test_an_id_too_long_for_the_quorum_port_is_refused);
     tcase_add_test(all, test_more_ids_than_the_quorum_port_takes_are_refused);
+    tcase_add_test(all, test_the_identities_of_a_connection_are_bounded_in_bytes);
+    tcase_add_test(all, test_long_identities_count_for_each_write);
+    tcase_add_test(all, test_watched_paths_are_bounded_in_bytes);
+    tcase_add_test(all, test_a_client_may_restore_twice_the_limit_of_watches);
+    tcase_add_test(all, test_restored_watches_of_all_clients_are_bounded);
+    tcase_add_test(all, test_restored_paths_are_bounded_in_bytes);
     tcase_add_test(all, test_configuration_reaches_the_limits);
     suite_add_tcase(suite, all);
     return suite;

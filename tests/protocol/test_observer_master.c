@@ -432,6 +432,65 @@ START_TEST(test_an_observer_that_asks_of_too_many_sessions_is_sent_away)
 }
 END_TEST
 
+/* The server would have to halt if it could not queue them. */
+START_TEST(test_observers_leave_room_for_the_requests_of_the_master)
+{
+    open_master(3);
+    while (observer_master_push_sync(master, (struct zab_waiter){.owner = 1}) == ERR_OK) {
+    }
+    while (observer_master_push_ask(master, (struct zab_waiter){.owner = 1}) == ERR_OK) {
+    }
+
+    ck_assert_int_eq(observer_master_push_sync(master, (struct zab_waiter){}), ERR_OK);
+    ck_assert_int_eq(observer_master_push_ask(master, (struct zab_waiter){.session = 5}), ERR_OK);
+    close_master();
+}
+END_TEST
+
+START_TEST(test_an_observer_with_too_many_heartbeats_is_sent_away)
+{
+    struct bytes packet;
+    size_t mark;
+
+    open_master(3);
+    session_touches_init(&server.touches, &bench.heap.mem);
+    join(C1, 7, zxid_make(EPOCH, 3));
+    bytes_init(&packet, &bench.heap.mem);
+    mark = wire_packet_begin(&packet, PACKET_PING, 0);
+    for (int64_t session = 1; session <= 1000000; session++) {
+        wire_touch_encode(&packet, &(struct wire_touch){.session = session, .timeout_ms = 4000});
+    }
+    wire_packet_end(&packet, mark);
+    ask(&packet);
+    ask(&packet);
+    ck_assert_int_eq(bench.refused, REASON_NONE);
+
+    ask(&packet);
+
+    ck_assert_int_eq(bench.refused, REASON_TOO_MANY_HEARTBEATS);
+    bytes_drop(&packet);
+    session_touches_drop(&server.touches);
+    close_master();
+}
+END_TEST
+
+START_TEST(test_an_observer_is_sent_away_while_the_link_to_the_leader_is_full)
+{
+    open_master(3);
+    join(C1, 7, zxid_make(EPOCH, 3));
+    server.config = bench.config;
+    server.members.ensemble = bench.members.ensemble;
+    server.learner.connected = true;
+    server.learner.wire.queued_bytes = 2 * (uint64_t)bench.config.buffer_bytes;
+
+    ask_request(OP_CREATE);
+
+    ck_assert_int_eq(bench.refused, REASON_TOO_MANY_REQUESTS);
+    server.learner = (struct zab_learner){};
+    close_master();
+}
+END_TEST
+
 Suite *suite_observer_master(void)
 {
     Suite *suite = suite_create("observer_master");
@@ -455,6 +514,9 @@ Suite *suite_observer_master(void)
     suite_add_tcase(suite, answers);
     tcase_add_test(asks, test_only_writes_and_syncs_are_passed_on);
     tcase_add_test(asks, test_an_observer_with_too_many_syncs_is_sent_away);
+    tcase_add_test(asks, test_observers_leave_room_for_the_requests_of_the_master);
+    tcase_add_test(asks, test_an_observer_with_too_many_heartbeats_is_sent_away);
+    tcase_add_test(asks, test_an_observer_is_sent_away_while_the_link_to_the_leader_is_full);
     tcase_add_test(asks, test_an_observer_that_asks_of_too_many_sessions_is_sent_away);
     suite_add_tcase(suite, asks);
     return suite;

@@ -213,6 +213,43 @@ START_TEST(test_going_beyond_a_quota_is_told)
 }
 END_TEST
 
+static int32_t prepare_creates(uint32_t count)
+{
+    struct wire_request op = bench_make(OP_CREATE, "/m");
+    struct bytes body;
+
+    op.acl = acl_open();
+    op.flags = MODE_PERSISTENT_SEQUENTIAL;
+    bytes_init(&body, &bench.heap.mem);
+    for (uint32_t i = 0; i < count; i++) {
+        wire_multi_put(&body, &op);
+    }
+    wire_multi_end(&body);
+    ck_assert_int_eq(bench_prepare_raw(OP_MULTI, bytes_span(&body)), ERR_OK);
+    bytes_drop(&body);
+    return prep_last_code(bench.prep);
+}
+
+START_TEST(test_nodes_in_flight_count_for_the_bound)
+{
+    struct prep_options options = prep_options_default(true);
+
+    options.nodes_max = 7; /* 4 of them always exist */
+    bench_begin(&options);
+
+    ck_assert_int_eq(bench_create("/a", 0), ZK_OK);
+    ck_assert_int_eq(prepare_creates(3), ZK_QUOTAEXCEEDED);
+    ck_assert_int_eq(prepare_creates(2), ZK_OK);
+    ck_assert_int_eq(bench_create("/b", 0), ZK_QUOTAEXCEEDED);
+    ck_assert_int_eq(bench_delete("/a", -1), ZK_OK);
+    ck_assert_int_eq(bench_create("/b", 0), ZK_OK);
+
+    bench_apply_all();
+    ck_assert_uint_eq(tree_node_count(bench.tree), 7);
+    bench_end();
+}
+END_TEST
+
 Suite *suite_prep_limits(void);
 Suite *suite_prep_limits(void)
 {
@@ -224,6 +261,7 @@ Suite *suite_prep_limits(void)
     tcase_add_test(all, test_a_request_that_is_longer_than_a_transaction_is_refused);
     tcase_add_test(all, test_a_multi_that_grows_too_long_fails_at_the_op_without_room);
     tcase_add_test(all, test_nodes_are_bounded);
+    tcase_add_test(all, test_nodes_in_flight_count_for_the_bound);
     tcase_add_test(all, test_going_beyond_a_quota_is_told);
     suite_add_tcase(suite, all);
     return suite;

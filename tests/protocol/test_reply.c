@@ -187,11 +187,12 @@ START_TEST(test_watches_are_bounded)
     struct wire_request add = pipe_op(OP_ADD_WATCH, "/");
 
     desk_begin();
-    desk.context.watches_max = 2;
+    desk.context.watch_limits.count = 2;
     ck_assert_int_eq(ask_path(OP_GET_DATA, "/", true), ZK_OK);
     ck_assert_int_eq(ask_path(OP_EXISTS, "/no", true), ZK_NONODE);
     ck_assert_int_eq(ask_path(OP_GET_CHILDREN, "/", true), ZK_QUOTAEXCEEDED);
-    ck_assert_int_eq(ask_path(OP_EXISTS, "/", true), ZK_QUOTAEXCEEDED);
+    ck_assert_int_eq(ask_path(OP_EXISTS, "/", true), ZK_OK); /* it has this watch already */
+    ck_assert_int_eq(ask_path(OP_EXISTS, "/zookeeper", true), ZK_QUOTAEXCEEDED);
     ck_assert_int_eq(ask_path(OP_GET_DATA, "/zookeeper", true), ZK_QUOTAEXCEEDED);
     ck_assert_int_eq(ask(&add), ZK_QUOTAEXCEEDED);
     ck_assert_int_eq(ask_path(OP_GET_CHILDREN, "/", false), ZK_OK);

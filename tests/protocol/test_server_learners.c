@@ -211,6 +211,167 @@ START_TEST(test_a_learner_without_refusals_is_dropped)
 }
 END_TEST
 
+/* ---- floods: protocol/bounds.md ---- */
+
+#define SMALL CONFIG "terrarium.bufferBytes=1000000\njute.maxbuffer=65000\n"
+
+/* Their replies wait for the commit of the create. */
+START_TEST(test_more_revalidations_than_the_leader_may_keep)
+{
+    open_leader(SMALL);
+    forward_create("/a", span_text("x"));
+
+    for (int i = 0; i < 100000 && leader.refused == REASON_NONE; i++) {
+        wire_revalidate_put(&packets, &(struct wire_revalidate){.session = 5, .timeout_ms = 4000});
+        say();
+    }
+
+    expect_refusal(REASON_TOO_MANY_REQUESTS);
+}
+END_TEST
+
+/* Each refusal repeats the unknown sessions, and goes ahead of the learner's queue. */
+START_TEST(test_a_learner_that_reads_no_confirmation_is_dropped)
+{
+    struct bytes touches;
+
+    open_leader(SMALL);
+    bytes_init(&touches, &leader.heap.mem);
+    for (int64_t session = 1; session <= 5000; session++) {
+        wire_touch_encode(&touches, &(struct wire_touch){.session = session, .timeout_ms = 4000});
+    }
+
+    for (int i = 0; i < 100 && leader.refused == REASON_NONE; i++) {
+        wire_packet_put(&packets, PACKET_CONFIRM, WIRE_CONFIRM_REFUSALS, bytes_span(&touches));
+        say();
+    }
+
+    bytes_drop(&touches);
+    ck_assert_uint_lt(leader.sent.len, 1000000);
+    expect_refusal(REASON_REPLIES_UNREAD);
+}
+END_TEST
+
+START_TEST(test_a_packet_may_not_outgrow_the_budget)
+{
+    struct input in = {.kind = IN_BYTES, .bytes = {.conn = LEARNER}};
+
+    open_leader(SMALL);
+    bytes_i32(&packets, PACKET_PING);
+    bytes_i64(&packets, 0);
+    bytes_u32(&packets, 1u << 29);
+    bytes_fill(&packets, 0, 33u << 20);
+    in.bytes.span = bytes_span(&packets);
+
+    served_step(&leader, &in);
+
+    expect_refusal(REASON_LEARNER_PACKET_TOO_LONG);
+}
+END_TEST
+
+START_TEST(test_the_identities_of_waiting_requests_count)
+{
+    static uint8_t data[65000];
+    const struct wire_forward write = {
+        .session = SESSION, .type = OP_DELETE, .record = wire_empty()};
+    struct bytes ids;
+
+    open_leader(SMALL);
+    bytes_init(&ids, &leader.heap.mem);
+    bytes_ustring(&ids, span_text("digest"));
+    bytes_ustring(&ids, span_make(data, 60000));
+    forward_create("/a", span_make(data, sizeof data)); /* it fills the leader's flight */
+
+    for (int i = 0; i < 20 && leader.refused == REASON_NONE; i++) {
+        wire_forward_put(&packets, &write,
+                         &(struct wire_vector){.items = bytes_span(&ids), .count = 1});
+        say();
+    }
+
+    bytes_drop(&ids);
+    expect_refusal(REASON_TOO_MANY_REQUESTS);
+}
+END_TEST
+
+static uint64_t count_sessions(void)
+{
+    struct server_view view;
+
+    server_get_view(leader.self, &view);
+    return tree_session_count(view.tree);
+}
+
+START_TEST(test_a_session_that_was_closed_in_advance_counts_and_expires)
+{
+    const struct wire_vector nobody = wire_vector_null();
+
+    open_leader(CONFIG "terrarium.maxSessions=3\n");
+    for (int64_t session = 1; session <= 10; session++) {
+        struct wire_forward closing = {
+            .session = session, .type = OP_CLOSE_SESSION, .record = wire_empty()};
+        struct wire_forward opening = {
+            .session = session, .type = OP_CREATE_SESSION, .record = span_make("\0\0\x75\x30", 4)};
+
+        wire_forward_put(&packets, &closing, &nobody);
+        wire_forward_put(&packets, &opening, &nobody);
+        say();
+        served_run(&leader, 1000);
+    }
+    ck_assert_uint_eq(count_sessions(), 3);
+
+    served_run(&leader, 60000000);
+
+    ck_assert_uint_eq(count_sessions(), 0);
+    bytes_drop(&packets);
+    served_close(&leader);
+}
+END_TEST
+
+/* A client opens a local session, which needs no commit, sends one write, and disconnects. */
+static void write_and_leave(uint32_t conn, struct span data)
+{
+    static const uint8_t password[16];
+    struct input opened = {
+        .kind = IN_OPENED,
+        .opened = {.conn = conn, .listener = 1, .peer = span_text("10.0.0.1:1")}};
+    struct input in = {.kind = IN_BYTES, .bytes = {.conn = conn}};
+    size_t frame = wire_frame_begin(&packets);
+
+    wire_connect_encode(
+        &packets, &(struct wire_connect){.timeout_ms = 30000, .password = span_make(password, 16)});
+    wire_frame_end(&packets, frame);
+    frame = wire_frame_begin(&packets);
+    wire_request_header_encode(&packets, &(struct wire_request_header){1, OP_SET_DATA});
+    wire_request_encode(&packets, &(struct wire_request){
+                                      .type = OP_SET_DATA, .path = span_text("/"), .data = data});
+    wire_frame_end(&packets, frame);
+    in.bytes.span = bytes_span(&packets);
+    served_step(&leader, &opened);
+    served_step(&leader, &in);
+    ck_assert_uint_eq(leader.fx.taken, packets.len);
+    bytes_clear(&packets);
+    if (leader.closed != conn) {
+        served_step(&leader, &(struct input){.kind = IN_CLOSED, .closed = {.conn = conn}});
+    }
+}
+
+START_TEST(test_the_writes_of_closed_connections_are_bounded)
+{
+    static uint8_t data[64000];
+
+    open_leader(SMALL "localSessionsEnabled=true\n");
+
+    for (uint32_t i = 1; i <= 300; i++) { /* the disk is slow */
+        write_and_leave(LEARNER + i, span_make(data, sizeof data));
+    }
+
+    ck_assert_uint_gt(mem_region_mem(leader.memory)->used_bytes, 2000000);
+    ck_assert_uint_lt(mem_region_mem(leader.memory)->used_bytes, 8000000);
+    bytes_drop(&packets);
+    served_close(&leader);
+}
+END_TEST
+
 Suite *suite_server_learners(void);
 Suite *suite_server_learners(void)
 {
@@ -223,6 +384,12 @@ Suite *suite_server_learners(void)
     tcase_add_test(leads, test_no_memory_for_a_request_that_waits);
     tcase_add_test(leads, test_more_syncs_than_the_leader_may_keep);
     tcase_add_test(leads, test_a_learner_without_refusals_is_dropped);
+    tcase_add_test(leads, test_more_revalidations_than_the_leader_may_keep);
+    tcase_add_test(leads, test_a_learner_that_reads_no_confirmation_is_dropped);
+    tcase_add_test(leads, test_a_packet_may_not_outgrow_the_budget);
+    tcase_add_test(leads, test_the_identities_of_waiting_requests_count);
+    tcase_add_test(leads, test_a_session_that_was_closed_in_advance_counts_and_expires);
+    tcase_add_test(leads, test_the_writes_of_closed_connections_are_bounded);
     suite_add_tcase(suite, leads);
     return suite;
 }

@@ -290,6 +290,18 @@ START_TEST(test_an_incomplete_packet_counts_only_while_it_grows)
 }
 END_TEST
 
+/* The server would have to halt if it could not queue them. */
+START_TEST(test_learners_leave_room_for_the_syncs_of_the_leader)
+{
+    open_lagging();
+    while (zab_leader_sync(&bench.leader, &bench.fx, SLOW, 2) == ERR_OK) {
+    }
+
+    ck_assert_int_eq(zab_leader_sync(&bench.leader, &bench.fx, 0, 0), ERR_OK);
+    bench_close(&bench);
+}
+END_TEST
+
 Suite *suite_zab_link(void);
 Suite *suite_zab_link(void)
 {
@@ -301,6 +313,7 @@ Suite *suite_zab_link(void)
     tcase_add_test(tcase, test_the_size_of_lag_files_is_reported);
     tcase_add_test(tcase, test_a_stalled_learner_behind_a_fence_is_dropped);
     tcase_add_test(tcase, test_only_a_learner_with_held_packets_lags);
+    tcase_add_test(tcase, test_learners_leave_room_for_the_syncs_of_the_leader);
     tcase_add_test(tcase, test_a_long_transfer_lasts_until_it_stalls);
     tcase_add_test(tcase, test_progress_does_not_excuse_a_stalled_disk);
     tcase_add_test(tcase, test_a_trickling_learner_does_not_hold_up_a_new_leader);

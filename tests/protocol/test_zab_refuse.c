@@ -179,7 +179,8 @@ START_TEST(test_syncs_wait_for_a_leader_and_are_bounded)
     bench_open(&bench, 3, 3, 2);
     ck_assert_int_eq(zab_leader_sync(&bench.leader, &bench.fx, 0, 0), ERR_BUSY);
     bench_establish(&bench);
-    while (count < 1u << 20 && zab_leader_sync(&bench.leader, &bench.fx, 0, 0) == ERR_OK) {
+    while (count < 1u << 20 &&
+           zab_leader_sync(&bench.leader, &bench.fx, CONN_ACCEPTED, 2) == ERR_OK) {
         count++;
     }
     ck_assert_uint_lt(count, 1u << 20);

@@ -111,6 +111,19 @@ static void after_send(struct zk_run *zk, const struct sim_event *event)
 
 /* ---- memory ---- */
 
+static bool may_exceed_watches(const struct zk_run *zk)
+{
+    return zk->config.watches_max < (int64_t)zk->op_room || zk->config.watch_path_bytes != 0;
+}
+
+static bool has_backlog(const struct zk_run *zk, uint32_t process)
+{
+    const struct server *server = sim_self(zk->run->sim, process);
+
+    return server->waiting_bytes + zab_link_unsent(&server->learner.wire) >
+           2u * (uint64_t)zk->config.buffer_bytes;
+}
+
 static void check_cut(struct zk_run *zk, uint32_t process, const struct connections *connections,
                       const struct effect *effect)
 {
@@ -128,6 +141,11 @@ static void check_cut(struct zk_run *zk, uint32_t process, const struct connecti
         wrong = effect->b + 8u * frame_bytes > (uint64_t)zk->config.send_limit_bytes
                     ? NULL
                     : " for memory, although it is below terrarium.sendLimitBytes";
+    } else if (span_is(effect->bytes, CUT_WATCHES)) {
+        wrong = may_exceed_watches(zk) ? nullptr : " for its watches, although they have room";
+    } else if (span_is(effect->bytes, CUT_BACKLOG)) {
+        wrong =
+            has_backlog(zk, process) ? nullptr : " for a backlog of writes that it does not have";
     } else if (client != NULL && client->server == process && client->times_out &&
                is_undisturbed(zk, client, client->state_us)) {
         wrong = " for memory, although its client is not frozen";

@@ -179,6 +179,21 @@ static enum excess quota_excess(struct zk_run *zk, const struct tree *tree,
                : EXCESS_NONE;
 }
 
+/* At least as many as the znodes that the tree has with the proposals before `zxid`. */
+static uint64_t count_most_nodes(const struct server_view *view, int64_t zxid)
+{
+    constexpr uint64_t CREATE_LEAST_BYTES = 24;
+    const struct history_txn *txn;
+    uint64_t count = tree_node_count(view->tree);
+
+    for (uint64_t i = history_after(view->history, tree_zxid(view->tree));
+         (txn = history_at(view->history, i)) != nullptr && txn->zxid < zxid; i++) {
+        count +=
+            txn->type == OP_MULTI ? txn->bytes.len / CREATE_LEAST_BYTES : zk_is_create(txn->type);
+    }
+    return count;
+}
+
 /* A leader compares a write with the usage in its tree, without the writes in flight. That tree is
  * known only if it has not changed in this step. Of a multi, only the first part is checked. */
 static void on_proposal(struct zk_run *zk, uint32_t process, const struct zk_txn *txn, int32_t code)
@@ -199,7 +214,7 @@ static void on_proposal(struct zk_run *zk, uint32_t process, const struct zk_txn
     applied = zk_ledger_find(&zk->ledger, tree_zxid(view.tree));
     if (applied == NULL || !applied->committed || applied->committed_us >= sim_now(zk->run->sim) ||
         (call->parts->op != OP_SET_DATA &&
-         tree_node_count(view.tree) >= (uint64_t)zk->config.nodes_max)) {
+         count_most_nodes(&view, txn->zxid) >= (uint64_t)zk->config.nodes_max)) {
         return;
     }
     /* The size that a setData replaces may be that of a write in flight. */

@@ -87,7 +87,7 @@ static bool may_be_malformed(const struct zk_run *zk, const struct zk_ask *op)
 
 static bool has_many_watches(const struct zk_run *zk)
 {
-    return zk->config.watches_max <= 2 * (int64_t)zk->op_room;
+    return zk->config.watches_max <= 2 * (int64_t)zk->op_room || zk->config.watch_path_bytes != 0;
 }
 
 /* What a part of a multiRead counts for multiRead.maxResponseBytes, if the ACL permits it. */

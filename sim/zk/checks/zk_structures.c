@@ -138,12 +138,14 @@ static void inspect_watches(const struct zk_inspection *inspection, struct watch
     const struct watch *watch;
     uint64_t owned = 0;
     uint64_t live = 0;
+    uint64_t path_bytes = 0;
 
     list_init(&cursor.link);
     watch_paths_begin(table, &cursor); /* its end leaves the table as it was */
     while ((watch = watch_paths_next(&cursor)) != NULL) {
         const uint64_t before = sum.data_watches;
 
+        path_bytes += watch_path(watch).len;
         for (; watch != NULL; watch = watch_next_of_path(watch)) {
             zk_inspect_require(inspection, watch_modes(watch) != 0, "has a watch without a mode");
             sum.watches += watch_modes_count(watch_modes(watch));
@@ -165,6 +167,8 @@ static void inspect_watches(const struct zk_inspection *inspection, struct watch
     watch_count(table, &counts);
     zk_inspect_count(inspection, "watches in its total", counts.watches, sum.watches);
     zk_inspect_count(inspection, "watched paths in its total", counts.paths, sum.paths);
+    zk_inspect_count(inspection, "bytes of watched paths in its total", watch_path_bytes(table),
+                     path_bytes);
     zk_inspect_count(inspection, "data watches in its total", counts.data_watches,
                      sum.data_watches);
     zk_inspect_count(inspection, "paths with data watches in its total", counts.data_paths,

@@ -84,7 +84,8 @@ void fuzz_write_tree_limits(struct fuzz *fuzz)
         put_request(fuzz, "c1 create /n#", i, "OK");
         put_request(fuzz, watches, i, "OK");
     }
-    put_request(fuzz, "c1 create /n#", room, "OK");
+    put_request(fuzz, "c1 multi \"create /a; create [/b|/a/b]\"", 0, "QUOTAEXCEEDED");
+    fuzz_print(fuzz, "at +0s    c1 create /n#\n", room); /* still in flight during the next one */
     put_request(fuzz, "c1 [create|create2] /a[| -e| -s]", 0, "QUOTAEXCEEDED");
     put_request(fuzz, watches, room, "QUOTAEXCEEDED");
     put_request(fuzz, "c1 [addwatch /a|addwatch /a -r|exists /a -w]", 0, "QUOTAEXCEEDED");
@@ -92,6 +93,31 @@ void fuzz_write_tree_limits(struct fuzz *fuzz)
     put_request(fuzz, "c1 delete /n1", 0, "OK");
     put_request(fuzz, "c1 create /a", 0, "OK");
     put_request(fuzz, watches, room, "OK");
+}
+
+static void put_long_watch(struct fuzz *fuzz, uint64_t number, uint64_t bytes, const char *code)
+{
+    fuzz_print(fuzz, "at +0s    c1 addwatch /#", number);
+    bytes_fill(fuzz->out, 'p', (size_t)bytes - 2u);
+    fuzz_put_answered(fuzz, code);
+}
+
+/* A path counts once, however many watches it has. */
+void fuzz_write_watch_paths(struct fuzz *fuzz)
+{
+    const uint64_t room = fuzz_between(fuzz, 1, 4);
+    const uint64_t bytes = fuzz_spread(fuzz, 10, 500);
+
+    fuzz_set(fuzz, "terrarium.watchPathBytes=#", room * bytes + fuzz_below(fuzz, bytes));
+    fuzz_begin_feature(fuzz, 1);
+    for (uint64_t i = 1; i <= room; i++) {
+        put_long_watch(fuzz, i, bytes, "OK");
+    }
+    put_long_watch(fuzz, room + 1, bytes, "QUOTAEXCEEDED");
+    put_long_watch(fuzz, 1, bytes, "OK");
+    put_request(fuzz, "c1 close", 0, "OK");
+    put_request(fuzz, "c1 reopen", 0, "OK");
+    put_long_watch(fuzz, room + 1, bytes, "OK");
 }
 
 /* ---- the size of a transaction ---- */

@@ -31,6 +31,7 @@ void fuzz_write_reconfig_rules(struct fuzz *fuzz);
 /* ---- zk_fuzz_capacity.c ---- */
 void fuzz_write_seats(struct fuzz *fuzz);
 void fuzz_write_tree_limits(struct fuzz *fuzz);
+void fuzz_write_watch_paths(struct fuzz *fuzz);
 void fuzz_write_transaction_sizes(struct fuzz *fuzz);
 void fuzz_write_lifetimes(struct fuzz *fuzz);
 void fuzz_write_eager_checks(struct fuzz *fuzz);
