@@ -184,6 +184,7 @@ enum scn_byz_kind {
     SCN_BYZ_FORWARD,  /* send it to them unchanged */
     SCN_BYZ_DELAY,    /* send it `value` microseconds late */
     SCN_BYZ_FORGET,   /* restart with an empty disk after sending it */
+    SCN_BYZ_FLOOD,    /* send `value` copies behind it */
 };
 struct scn_byz {
     enum scn_byz_kind kind;

@@ -9,6 +9,8 @@
 
 #define REPLAY_MAX 7 /* how far back a replayed record or a copied part can be */
 
+constexpr int64_t FLOOD_MAX = 1000000;
+
 /* ---- paths ---- */
 
 static bool suits(const struct part *part, enum scn_byz_kind kind, bool json)
@@ -235,6 +237,8 @@ static bool byz_arguments(struct scn_parse *parse, const struct guest_record *re
     case SCN_BYZ_REPLAY:
         return byz_number(parse, lie, REPLAY_MAX,
                           "a number from 0 to 7 (how many messages to go back)");
+    case SCN_BYZ_FLOOD:
+        return byz_number(parse, lie, FLOOD_MAX, "a number of copies, up to 1000000");
     case SCN_BYZ_NOISE:
         return byz_noise(parse, lie);
     case SCN_BYZ_DELAY:
@@ -262,7 +266,7 @@ static bool byz_unknown(struct scn_parse *parse, const struct nearest *near)
     }
     return scn_expected(
         parse,
-        "set, copy, drop, repeat, fill, swap, noise, replay, withhold, delay, echo, "
+        "set, copy, drop, repeat, fill, swap, noise, replay, flood, withhold, delay, echo, "
         "relay, forward or forget",
         near);
 }

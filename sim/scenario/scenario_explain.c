@@ -479,6 +479,11 @@ static void put_byz_change(struct explain *explain, const struct scn_byz *lie)
         put(explain, "but late by ");
         put_time(explain, (uint64_t)lie->value);
         return;
+    case SCN_BYZ_FLOOD:
+        put(explain, "followed by ");
+        put_u64(explain, (uint64_t)lie->value);
+        put(explain, " copies");
+        return;
     case SCN_BYZ_FORGET:
         put(explain, "and then restarts once with an empty disk");
         return;

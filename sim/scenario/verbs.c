@@ -211,6 +211,7 @@ const struct scn_byz_word scn_byz_words[] = {
     {"forward", SCN_BYZ_FORWARD, "send a received message to the other servers, unchanged"},
     {"delay", SCN_BYZ_DELAY, "TIME: send the message that much later"},
     {"forget", SCN_BYZ_FORGET, "restart with an empty disk after sending the message"},
+    {"flood", SCN_BYZ_FLOOD, "N: send N copies behind the message, on a stream"},
 };
 const uint32_t scn_byz_word_count = ARRAY_COUNT(scn_byz_words);
 

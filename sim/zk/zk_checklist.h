@@ -159,6 +159,7 @@ static_assert(ZK_CHECKS <= 64, "a set of checks has 64 bits");
 #define ZK_FAMILY_MAP(X)            \
     X(KEPT, kept)                   \
     X(BUDGETS, budgets)             \
+    X(BOUNDS, bounds)               \
     X(LEARNERS, learners)           \
     X(DEFENCES, defences)           \
     X(VOTES, votes)                 \

@@ -31,6 +31,12 @@ static void extra_due(struct sim *sim, void *context, uint64_t argument)
     }
 }
 
+static void report_limit(struct run *run, const struct run_byz *lie)
+{
+    run_noop_text(run, lie->line, "too-many-messages",
+                  "`byz` lines can add or delay at most 20,000 messages and 64 MiB in a run");
+}
+
 /* Sign the draft, and send it at `due_us`. False at the limit. */
 static bool send_extra(struct run *run, struct run_byz *lie, struct run_draft *draft,
                        uint64_t due_us)
@@ -39,8 +45,7 @@ static bool send_extra(struct run *run, struct run_byz *lie, struct run_draft *d
     struct run_extra *extra;
 
     if (mutation->extra_count >= EXTRAS_MAX || mutation->extra_bytes >= EXTRA_BYTES_MAX) {
-        run_noop_text(run, lie->line, "too-many-messages",
-                      "`byz` lines can add or delay at most 20,000 messages and 64 MiB in a run");
+        report_limit(run, lie);
         return false;
     }
     run_draft_seal(run, draft);
@@ -188,6 +193,34 @@ static bool swap(struct run *run, const struct scn_byz *how, struct run_draft *d
     return true;
 }
 
+/* The copies share the limit of bytes with the extra datagrams. */
+static bool flood(struct run *run, const struct run_byz *lie, const struct sim_event *event,
+                  struct bytes *bytes)
+{
+    struct run_mutation *mutation = run->lies->mutation;
+    const size_t len = bytes->len;
+    const uint64_t added_bytes = (uint64_t)lie->line->lie->value * len;
+
+    if (event->port == 0) {
+        run_noop_text(run, lie->line, "no-streams",
+                      "this behaviour works only on streams, and the message is a datagram");
+        return false;
+    }
+    if (mutation->extra_bytes + added_bytes > EXTRA_BYTES_MAX) {
+        report_limit(run, lie);
+        return false;
+    }
+    if (added_bytes == 0 || !bytes_reserve(bytes, (size_t)added_bytes)) {
+        return false;
+    }
+    for (int64_t i = 0; i < lie->line->lie->value; i++) {
+        memcpy(bytes->at + bytes->len, bytes->at, len);
+        bytes->len += len;
+    }
+    mutation->extra_bytes += added_bytes;
+    return true;
+}
+
 /* True if the line has acted on the draft. It is withheld if no bytes are left. */
 static bool alter(struct run *run, struct run_byz *lie, const struct sim_event *event,
                   struct run_draft *draft)
@@ -207,6 +240,9 @@ static bool alter(struct run *run, struct run_byz *lie, const struct sim_event *
     }
     if (how->kind == SCN_BYZ_NOISE) {
         return run_byz_noise(lie, &draft->bytes);
+    }
+    if (how->kind == SCN_BYZ_FLOOD) {
+        return flood(run, lie, event, &draft->bytes);
     }
     if (how->kind == SCN_BYZ_FORGET) {
         return forget(run, lie, event->process);

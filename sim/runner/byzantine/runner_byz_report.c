@@ -53,6 +53,9 @@ static void put_act(struct text *text, const struct scn_byz *how, const char *pa
     case SCN_BYZ_DELAY:
         text_format(text, "sends %s to %s late", message, to);
         return;
+    case SCN_BYZ_FLOOD:
+        text_format(text, "floods %s with copies of %s", to, message);
+        return;
     case SCN_BYZ_FORGET:
         text_format(text, "loses its memory and its disk after %s to %s", message, to);
         return;

@@ -59,13 +59,13 @@ line_of(const struct rows *rows, const struct run_attack_message *message, enum 
     return NULL;
 }
 
-/* On a stream, `also` and `replay` put a second message behind the first. */
+/* On a stream, `also`, `replay` and `flood` put a second message behind the first. */
 static bool has_second(const struct rows *rows, const struct run_attack_message *message)
 {
     for (uint32_t i = 0; message->on_stream && i < message->line_count; i++) {
         const struct scn_byz *how = rows->log->lines[message->first_line + i]->lie;
 
-        if (how->also || how->kind == SCN_BYZ_REPLAY) {
+        if (how->also || how->kind == SCN_BYZ_REPLAY || how->kind == SCN_BYZ_FLOOD) {
             return true;
         }
     }

@@ -223,6 +223,58 @@ static void put_line(struct fuzz *fuzz, uint32_t kind, uint64_t faulty)
     fuzz_put(fuzz, "\n");
 }
 
+/* ---- floods ---- */
+
+/* Most records are sent only on behalf of a client, and the others avoid faulty servers. So a
+ * visitor reconnects to this one during the flood, and makes each sort of request. */
+static void put_visitor(struct fuzz *fuzz, uint64_t faulty, uint64_t client, uint64_t from_ms)
+{
+    struct bytes *section = fuzz->out;
+
+    fuzz_enter(fuzz, WORLD_CLIENTS);
+    fuzz_print(fuzz, "client    c# reopen=yes servers=s#,", client, faulty);
+    fuzz_put_honest(fuzz, ",");
+    fuzz_put(fuzz, "\n");
+    fuzz->out = section;
+    fuzz_print(fuzz, "at #ms c# move s#\n", from_ms, client, faulty);
+    fuzz_print(fuzz, "at +0s    c# [sync /|sync /|set / \"flood\"|create /flood -e]\n", client);
+}
+
+/* For a short time, thousands of copies follow each record of two types. Other faults decide which
+ * role the server has by then, so one is a type that learners send, and the other is not. */
+static void put_flood(struct fuzz *fuzz, uint64_t faulty)
+{
+    constexpr uint64_t FIRST_VISITOR = 30;
+    static const char *const of_learners[] = {"REQUEST", "REVALIDATE", "PING", "ACK", "CONFIRM"};
+    static const char *const of_others[] = {"PROPOSAL", "COMMIT", "SYNC", "NOTIFICATION"};
+    const uint64_t from_ms = fuzz_between(fuzz, 500, fuzz->faults_ms - 1000);
+    const uint64_t for_ms = fuzz_spread(fuzz, 200, 1000);
+    const char *chosen[2];
+
+    chosen[0] = FUZZ_PICK(fuzz, of_learners);
+    chosen[1] = FUZZ_PICK(fuzz, of_others);
+    for (size_t i = 0; i < ARRAY_COUNT(chosen); i++) {
+        fuzz_print(fuzz, "byz       s# on ", faulty);
+        fuzz_put(fuzz, chosen[i]);
+        fuzz_print(fuzz, " flood # from #ms until #ms\n", fuzz_between(fuzz, 2000, 12000), from_ms,
+                   from_ms + for_ms);
+    }
+    put_visitor(fuzz, faulty, FIRST_VISITOR + faulty, from_ms);
+    if (fuzz_one_in(fuzz, 2)) { /* it reads no more replies */
+        fuzz_print(fuzz, "at +[1..100]ms hold all -> s# for #ms\n", faulty, for_ms);
+    }
+}
+
+/* With a small budget, queues reach their bounds after thousands of packets, instead of millions.
+ * A server gets all copies in one step, so its effects need more memory than on a real socket. */
+void fuzz_choose_flood_settings(struct fuzz *fuzz)
+{
+    if (fuzz_has(fuzz, BIT(FLOOD))) {
+        fuzz_set(fuzz, "terrarium.bufferBytes=1000000\njute.maxbuffer=16384");
+        fuzz_add_options(fuzz, " memory=64");
+    }
+}
+
 /* ---- twins ---- */
 
 /* Some servers see one twin, the others the other one; sometimes only for a while. */
@@ -297,6 +349,7 @@ void fuzz_choose_behaviours(struct fuzz *fuzz)
         left -= (kind & from) != 0 ? 1 : 0;
     }
     fuzz->kinds |= fuzz_has(fuzz, BIT(FALSE_CONFIG)) ? BIT(RECONFIG) : 0;
+    fuzz->kinds |= fuzz_one_in(fuzz, 4) ? BIT(FLOOD) : 0;
 }
 
 void fuzz_choose_faulty(struct fuzz *fuzz)
@@ -332,6 +385,10 @@ static void write_behaviour(struct fuzz *fuzz, uint32_t kind, uint64_t faulty)
 
     random_part_enter_item(&fuzz->draws, PART_FORGERIES, kind_order_place(&fuzz->order, kind),
                            faulty);
+    if (kind == KIND_FLOOD) {
+        put_flood(fuzz, faulty);
+        return;
+    }
     count = fuzz_spread(fuzz, 1, scheme ? 2 : 6);
     for (uint64_t i = 0; i < count; i++) {
         if (scheme) {

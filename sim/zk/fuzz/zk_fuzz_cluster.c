@@ -51,6 +51,7 @@ static void choose_config(struct fuzz *fuzz)
     fuzz_choose_pressure_settings(fuzz);
     fuzz_choose_lag_settings(fuzz);
     fuzz_choose_sasl_settings(fuzz);
+    fuzz_choose_flood_settings(fuzz);
 }
 
 /* Apache has no short epochs, and purges only hourly. */

@@ -47,7 +47,8 @@
     X(CHAIN, "chain")         /* each fault hits the recovery from the one before */          \
     X(TUNNELS, "tunnels")     /* proxies, and handshakes before the first byte */             \
     X(SATURATED, "saturated") /* tiny limits, constant load and bursts of faults */           \
-    X(SUDDEN, "sudden")       /* in the middle of the faults, all but a quorum freeze */
+    X(SUDDEN, "sudden")       /* in the middle of the faults, all but a quorum freeze */      \
+    X(FLOOD, "flood")         /* a Byzantine server repeats a message very often */
 
 enum {
     KIND_LAST_COMMON = FAULT_KINDS - 1,
@@ -66,7 +67,7 @@ static_assert(KIND_COUNT < KINDS_MAX, "a set has a bit for each kind");
      BIT(DISRUPT))
 #define KINDS_BEHAVIOURS                                                                           \
     (BIT(LIE_VOTE) | BIT(LIE_SYNC) | BIT(LIE_TXN) | BIT(LIE_REPLY) | BIT(REPLAY) | BIT(WITHHOLD) | \
-     BIT(NOISE) | BIT(TWIN) | BIT(BAD_CLIENT) | KINDS_SCHEMES)
+     BIT(NOISE) | BIT(TWIN) | BIT(BAD_CLIENT) | BIT(FLOOD) | KINDS_SCHEMES)
 #define KINDS_LIES (KINDS_BEHAVIOURS | BIT(TWO_FAULTY) | BIT(FAULTY_OBSERVER))
 
 #define KINDS_HARD (BIT(SATURATED) | BIT(SUDDEN))
@@ -422,6 +423,7 @@ static inline bool fuzz_keeps_parts(const struct fuzz *fuzz)
 /* Narrow the Byzantine kinds of a world down to a few. */
 void fuzz_choose_behaviours(struct fuzz *fuzz);
 /* Choose the Byzantine servers, and add voters or an observer if they need that. */
+void fuzz_choose_flood_settings(struct fuzz *fuzz);
 void fuzz_choose_faulty(struct fuzz *fuzz);
 void fuzz_write_forgeries(void *context);
 void fuzz_write_twin(void *context);

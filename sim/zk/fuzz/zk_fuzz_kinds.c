@@ -107,8 +107,8 @@ static kind_set draw_faults(struct fuzz *fuzz)
     const kind_set all = kinds_of_profile(fuzz->ask) & ~KINDS_RARE;
     const bool none = fuzz_one_in(fuzz, 16) && !fuzz_is_byzantine_world(fuzz);
     const uint64_t keep = fuzz_between(fuzz, 1, 4);
-    const kind_set chosen_here =
-        fuzz_kinds_in(IN_USUAL | IN_LOSS) | BIT(RECONFIG) | (KINDS_BEHAVIOURS & ~KINDS_SCHEMES);
+    const kind_set chosen_here = fuzz_kinds_in(IN_USUAL | IN_LOSS) | BIT(RECONFIG) |
+                                 (KINDS_BEHAVIOURS & ~KINDS_SCHEMES & ~BIT(FLOOD));
     kind_set kinds = all;
 
     for (uint32_t place = 0; place < fuzz->order.count; place++) {
