@@ -169,6 +169,7 @@ static_assert(ZK_CHECKS <= 64, "a set of checks has 64 bits");
     X(DIGESTS, digests)             \
     X(IN_TURN, in_turn)             \
     X(LEASES, leases)               \
+    X(LEASE_RULE, lease_rule)       \
     X(SERVICE, service)             \
     X(JUDGE, judge)                 \
     X(IDENTITY, identity)           \
