@@ -25,6 +25,8 @@
  *   order=shuffle | fixed       of the hosts, by boot.seed
  *   start=boot | ask            open the session by itself, or by CLIENT_OP_OPEN
  *   reopen=no | yes             open a new session by itself when one has expired
+ *   persist=no | yes            for testing servers: keep using the connection and the session
+ *                               after credentials were refused, and forget those
  *   readonly=no | yes           accept read-only servers
  *   pings=java | c | kazoo | rust   whose ping timer to imitate
  *   xid=1                       first xid, unsigned; from any other, xids wrap to negative

@@ -216,6 +216,9 @@ static enum err client_config_word(struct client_config *config, struct mem *mem
     if (span_is(key, "pings")) {
         return client_config_pings(value, &config->pings);
     }
+    if (span_is(key, "persist")) {
+        return client_config_choice(value, "no", "yes", &config->persists);
+    }
     if (span_is(key, "renumber")) {
         return client_config_choice(value, "no", "yes", &config->renumber);
     }

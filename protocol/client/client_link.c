@@ -264,8 +264,7 @@ void client_lost(struct client *client, struct fx *fx, bool close)
     client->deadline_us = client->now_us + 1 + rand_below(&client->rand, back_off_us);
 }
 
-/* Answer every auth ask that waits: none will be sent again on behalf of this session. */
-static void client_fail_auths(struct client *client, struct fx *fx, int32_t code)
+void client_fail_auths(struct client *client, struct fx *fx, int32_t code)
 {
     for (uint32_t i = 0; i < client->auth_count; i++) {
         struct client_auth *auth = &client->auths[i];

@@ -51,6 +51,29 @@ static void login_explain(struct client *client, const char *cause, const char *
     text_str(&text, detail);
 }
 
+/* Send what has waited for the login. */
+static void login_release(struct client *client, struct fx *fx)
+{
+    if (client->phase == CLIENT_PHASE_LOGGING_IN) {
+        client_ready(client, fx);
+    } else {
+        client_send_auths(client, fx);
+        client_send_waiting(client, fx);
+    }
+}
+
+static void login_refused(struct client *client, struct fx *fx)
+{
+    if (!client->config.persists) {
+        client_end_session(client, fx, CLIENT_CLOSED, ZK_AUTHFAILED);
+        return;
+    }
+    client_login_stop(client);
+    client_credentials_drop(&client->config.credentials, client->mem);
+    client_login_answer(client, fx, ZK_AUTHFAILED);
+    login_release(client, fx);
+}
+
 static void login_failed(struct client *client, struct fx *fx, const struct sasl_result *result)
 {
     struct text text;
@@ -60,7 +83,7 @@ static void login_failed(struct client *client, struct fx *fx, const struct sasl
     if (sasl_failure_is_temporary(result->failure)) {
         client_lost(client, fx, true);
     } else {
-        client_end_session(client, fx, CLIENT_CLOSED, ZK_AUTHFAILED);
+        login_refused(client, fx);
     }
 }
 
@@ -187,12 +210,7 @@ static void login_succeeded(struct client *client, struct fx *fx)
         return;
     }
     client_login_answer(client, fx, ZK_OK);
-    if (client->phase == CLIENT_PHASE_LOGGING_IN) {
-        client_ready(client, fx);
-    } else {
-        client_send_auths(client, fx);
-        client_send_waiting(client, fx);
-    }
+    login_release(client, fx);
 }
 
 bool client_login_replied(struct client *client, struct fx *fx, int32_t code, struct span record)
@@ -206,7 +224,7 @@ bool client_login_replied(struct client *client, struct fx *fx, int32_t code, st
             "the server refused the login: check the credentials and the mechanism, and see the "
             "server's log for the cause; the error code is ",
             zk_code_name(code));
-        client_end_session(client, fx, CLIENT_CLOSED, ZK_AUTHFAILED);
+        login_refused(client, fx);
         return true;
     }
     if (wire_reply_decode(OP_SASL, record, &reply) != ERR_OK) {

@@ -7,7 +7,8 @@
  *   - With DIGEST-MD5, the server must prove that it knows the password, too (rspauth).
  *   - A failed login ends the session: the state becomes CLOSED, waiting requests fail with
  *     AUTHFAILED, and client_get_login_failure has the cause. The client never continues without
- *     its identity. If only the KDC is unavailable, it keeps the session and connects again.
+ *     its identity, unless it has persist=yes. If only the KDC is unavailable, it keeps the session
+ *     and connects again.
  *
  * Source: Apache ZooKeeperSaslClient, ClientCnxn.SendThread.tunnelAuthInProgress. */
 #ifndef PROTOCOL_CLIENT_CLIENT_LOGIN_H

@@ -463,10 +463,15 @@ static bool client_authenticated(struct client *client, struct fx *fx,
         client_answer_ok(fx, auth->tag, &(struct wire_reply){.type = OP_AUTH}, header->zxid,
                          wire_empty());
     }
-    if (header->err != ZK_OK) {
-        client_end_session(client, fx, CLIENT_CLOSED, ZK_AUTHFAILED);
-        client_drop_auths(client);
+    if (header->err == ZK_OK) {
+        return true;
     }
+    if (client->config.persists) {
+        client_fail_auths(client, fx, ZK_AUTHFAILED);
+    } else {
+        client_end_session(client, fx, CLIENT_CLOSED, ZK_AUTHFAILED);
+    }
+    client_drop_auths(client);
     return true;
 }
 

@@ -52,7 +52,7 @@ struct client_config {
     uint32_t queue_max;
     uint32_t first_xid; /* 0 or 1: count from 1 and stay positive */
     enum client_pings pings;
-    bool fixed_order, start_by_ask, reopen, read_only, renumber;
+    bool fixed_order, start_by_ask, reopen, read_only, renumber, persists;
 };
 
 /* A submitted op that has no response yet. */
@@ -185,6 +185,8 @@ void client_lost(struct client *client, struct fx *fx, bool close);
 /* Forget the session: EXPIRED or CLOSED. Everything that waits fails with `code`. */
 void client_end_session(struct client *client, struct fx *fx, enum client_state state,
                         int32_t code);
+/* Answer every auth ask that waits: none will be sent again on behalf of this session. */
+void client_fail_auths(struct client *client, struct fx *fx, int32_t code);
 void client_trace_state(struct client *client, struct fx *fx, enum client_state state);
 
 /* client_credentials.c: replace *kept with the login in a record. Nothing changes on an error:

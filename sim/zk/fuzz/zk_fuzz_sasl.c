@@ -112,6 +112,19 @@ static void put_login(struct fuzz *fuzz, uint64_t client, const char *user)
     fuzz_put(fuzz, "\"\n");
 }
 
+/* Credentials that the server refuses, with a request directly behind them. */
+static void put_refused(struct fuzz *fuzz, uint64_t client)
+{
+    if (fuzz_one_in(fuzz, 6)) {
+        fuzz_print(fuzz, "c# auth [sasl|x509|unknown] \"admin\"\n", client);
+    } else {
+        put_login(fuzz, client, FUZZ_PICK(fuzz, impostors));
+    }
+    fuzz_print(fuzz, "at +0s    c# ", client);
+    fuzz_print(fuzz, FUZZ_PICK(fuzz, operations));
+    fuzz_put(fuzz, "\n");
+}
+
 static void put_move(struct fuzz *fuzz, uint64_t client)
 {
     fuzz_print(fuzz, "c# move s#\n", client, fuzz_between(fuzz, 1, fuzz->voters));
@@ -146,12 +159,12 @@ static void put_change(struct fuzz *fuzz, uint64_t client)
         put_move(fuzz, client);
         fuzz_put(fuzz, "at +0s    ");
         if (client == VISITOR) {
-            put_login(fuzz, client, FUZZ_PICK(fuzz, impostors));
+            put_refused(fuzz, client);
             fuzz_print(fuzz, "at +[100..3000]ms ");
         }
     }
     put_login(fuzz, client, FUZZ_PICK(fuzz, users));
-    fuzz_print(fuzz, "at +[100..2000]ms "); /* a failed login has ended the session */
+    fuzz_print(fuzz, "at +[100..2000]ms "); /* a failed login may have ended the session */
     fuzz_print(fuzz, "c# reopen\n", client);
 }
 
@@ -161,9 +174,11 @@ void fuzz_write_sasl(void *context)
     uint64_t changes;
 
     fuzz_enter(fuzz, WORLD_CLIENTS);
-    fuzz_print(fuzz, "client    c# timeout=#ms reopen=yes order=shuffle", (uint64_t)VISITOR,
+    fuzz_print(fuzz, "client    c# timeout=#ms order=shuffle", (uint64_t)VISITOR,
                fuzz_spread(fuzz, 1000, 12000));
     fuzz_put_sasl_login(fuzz, VISITOR);
+    /* Client libraries give up after a refusal, but a server must not rely on that. */
+    fuzz_put(fuzz, fuzz_one_in(fuzz, 3) ? " reopen=yes" : " reopen=always");
     fuzz_put(fuzz, "\n");
     fuzz_enter(fuzz, WORLD_TIMELINE);
     for (uint64_t i = 0; i < ARRAY_COUNT(acls); i++) {

@@ -116,9 +116,10 @@ static const struct guest_param client_options[] = {
         {.name = "reopen",
          .kind = GUEST_CHOICE,
          .flags = GUEST_KEYED,
-         .words = "no|yes",
+         .words = "no|yes|always",
          .standard = "no",
-         .help = "whether the client opens a new session when its session has expired"},
+         .help = "whether the client opens a new session when its session has expired; with "
+                 "always, it also keeps sending requests after its credentials were refused"},
     [ZK_CLIENT_READONLY] = {.name = "readonly",
                             .kind = GUEST_CHOICE,
                             .flags = GUEST_KEYED,
@@ -539,7 +540,9 @@ static enum err add_client(struct guest_run *run, const char *name,
     text_format(&text, "timeout=%" PRId64 "\norder=", values[ZK_CLIENT_TIMEOUT].number / 1000);
     text_span(&text, values[ZK_CLIENT_ORDER].text);
     text_str(&text, "\nreopen=");
-    text_span(&text, values[ZK_CLIENT_REOPEN].text);
+    text_span(&text, span_is(values[ZK_CLIENT_REOPEN].text, "always")
+                         ? span_text("yes\npersist=yes")
+                         : values[ZK_CLIENT_REOPEN].text);
     text_str(&text, "\nreadonly=");
     text_span(&text, values[ZK_CLIENT_READONLY].text);
     text_str(&text, "\nrenumber=");
