@@ -4,7 +4,7 @@ x-app: &app
   build: .
   restart: unless-stopped
   environment:
-    DATABASE_URL: postgresql://postgres:example@db/postgres?connect_timeout=3&tcp_user_timeout=5000&keepalives_idle=5&keepalives_interval=1
+    DATABASE_URL: postgresql://postgres:${DB_PASSWORD:?}@db/postgres?connect_timeout=3&tcp_user_timeout=5000&keepalives_idle=5&keepalives_interval=1
     QUEUE_URL: redis://queue?socket_timeout=5&socket_connect_timeout=3
   depends_on:
     db: {condition: service_healthy}
@@ -21,7 +21,7 @@ services:
     image: postgres:15
     restart: unless-stopped
     shm_size: 128m
-    environment: {POSTGRES_PASSWORD: example}
+    environment: {POSTGRES_PASSWORD: "${DB_PASSWORD:?}"}
     volumes: ["data:/var/lib/postgresql/data"]
     healthcheck:
       test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres]

@@ -71,6 +71,8 @@ def tutorial():
     [functions], [fix], [created, finding, stale, confirmed] = (
         re.findall(f'(?s)```{kind}\n(.*?)```', page) for kind in ('bash', 'python', 'text'))
     [name, _, file] = shlex.split(re.search('^terrarium sim new (.*)', page, re.MULTILINE)[1])
+    variable, password = re.search(r'^export (\w+)=(.*)', page, re.MULTILINE).groups()
+    os.environ[variable] = password
     shutil.copytree(f'{ROOT}/examples/reports', '.', dirs_exist_ok=True)
     app = build_app()
     images = {'postgres:15': build_postgres(), 'redis:7': build_redis(), 'reports-web': app, 'reports-worker': app}
@@ -90,6 +92,8 @@ def tutorial():
     [old, now] = (re.search(r'web\.root = .*(sha256-\w+)', it.read_text())[1]
                   for it in (saved, Path(name, f'{name}.programs')))
     check(old != now and os.path.isdir(f'{name}/images/{old}'), 'the finding has lost its image')
+    for file in Path(name, f'{name}.programs'), *Path(name, 'found').iterdir():
+        check(password not in file.read_text(errors='replace'), f'{file} has the password')
 
 
 if not (POSTGRES and shutil.which('redis-check-rdb') and all(map(importlib.util.find_spec, MODULES[:2]))):
