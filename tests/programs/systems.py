@@ -150,6 +150,11 @@ def unused_programs():
     expect_text('an option without clients', sim('run', 'idle.scn', *idle, code=2), 'add a line .*clients=3')
     expect_text('no clients', run(cluster + 'within 1s expect printed n1 "up"\n', programs, '--strict'),
                 'note: no process runs --program client')
+    up, own = cluster + 'within 1s expect printed n1 "up"\n', 'n1=sh -c "echo up; exec sleep 9"'
+    expect_text('an option for the only node', run(up, IDLE, '--strict', '--program', own),
+                'note: no process runs --program node')
+    for entries, options in (IDLE + own + '\n', ()), (own + '\n', ('--program', 'node=true')):
+        expect_text(entries, run(up, entries, '--strict', *options, code=2), 'one command never runs')
     saved = '# The replay needs: --program app.\ncluster zookeeper voters=1\nclient c1 program=app\nrun 1s\n'
     expect_text('a finding of another system', run(saved, 'app = true\n' + IDLE, code=2), '--program node as a server')
 

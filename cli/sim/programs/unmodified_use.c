@@ -112,6 +112,26 @@ static bool is_overridden(const struct scenario *scenario, const struct program_
     return true;
 }
 
+/* Options replace the entries of a file on purpose, also if they name each process of a group. */
+static bool is_replaced_by_options(const struct scenario *scenario, uint32_t index)
+{
+    const char *group = given()->commands[index].name;
+    const bool of_servers = strcmp(group, "servers") == 0;
+
+    for (uint32_t i = 0; i < scenario->name_count; i++) {
+        const struct scn_name *name = &scenario->names[i];
+        const struct program_command *own = programs_find(given(), name->text);
+        const bool member =
+            of_servers ? is_zookeeper_server(scenario, name) : is_member(scenario, name, group);
+
+        if (member && own != NULL &&
+            unmodified_binding((uint32_t)(own - given()->commands))->file != NULL) {
+            return false;
+        }
+    }
+    return unmodified_binding(index)->file != NULL;
+}
+
 bool unmodified_runs(const struct scenario *scenario, uint32_t index)
 {
     return is_used(scenario, &given()->commands[index]) &&
@@ -240,7 +260,8 @@ bool unmodified_can_play(const struct scenario *scenario)
         const struct program_command *command = &given()->commands[i];
 
         has_server = has_server || command->kind > PROGRAM_BUILTIN;
-        if (is_used(scenario, command) && is_overridden(scenario, command)) {
+        if (is_used(scenario, command) && is_overridden(scenario, command) &&
+            !is_replaced_by_options(scenario, i)) {
             cli_option_warn("program",
                             "one command never runs, because each process has its own; remove it");
         }
