@@ -194,6 +194,17 @@ static const struct guest_param verb_proxy[] = {
 static const struct guest_param verb_handshake[] = {
     {.name = "COUNT", .kind = GUEST_NUMBER, .help = "further round trips, such as 2 for TLS 1.2"},
 };
+static const struct guest_param verb_firewall[] = {
+    [SCN_FIREWALL_PORT] = {.name = "PORT", .kind = GUEST_NUMBER, .help = "such as 2888"},
+    [SCN_FIREWALL_REFUSE] = {.name = "refuse",
+                             .kind = GUEST_FLAG,
+                             .flags = GUEST_OPTIONAL,
+                             .help = "reset the connections instead of dropping their packets"},
+    [SCN_FIREWALL_TRICKLE] = {.name = "trickle",
+                              .kind = GUEST_NUMBER,
+                              .flags = GUEST_KEYED,
+                              .help = "let each connection carry so many KiB per second"},
+};
 static const struct guest_param verb_starve[] = {
     [SCN_STARVE_NTH] =
         {.name = "nth",
@@ -403,6 +414,18 @@ const struct scn_verb scn_verbs[] = {
      .not_live = LIVE_NETWORK,
      .help = "make new connections from {1} {->} {2} need {COUNT} more round trips before their "
              "first byte"},
+    {.name = "firewall",
+     .fault = SCN_FIREWALL,
+     .area = SCN_AREA_NETWORK,
+     .scope = SCN_SCOPE_LINK,
+     .can_end = true,
+     .yields_name = true,
+     PARAMS(verb_firewall),
+     .impacts = IMPACT(BLOCKED) | IMPACT(NARROWED),
+     .wider_kinds = {"tunnels", "sudden"},
+     .not_live = LIVE_NETWORK,
+     .help = "block the connections that are dialed from {1} {->} {2} on port {PORT}[, by refusing "
+             "them{refuse}][, except for {trickle} KiB per second]"},
     {.name = "crash",
      .fault = SCN_CRASH,
      .area = SCN_AREA_PROCESS,

@@ -30,6 +30,7 @@ enum scn_fault {
     SCN_MOVE,
     SCN_PROXY,
     SCN_HANDSHAKE,
+    SCN_FIREWALL,
     SCN_CRASH,
     SCN_START,
     SCN_RESTART,
@@ -157,6 +158,11 @@ enum scn_misdirect_param {
     SCN_MISDIRECT_FILE,
     SCN_MISDIRECT_BYTE,
     SCN_MISDIRECT_TO
+};
+enum scn_firewall_param {
+    SCN_FIREWALL_PORT,
+    SCN_FIREWALL_REFUSE,
+    SCN_FIREWALL_TRICKLE
 };
 enum scn_stall_param {
     SCN_STALL_TIME,

@@ -54,6 +54,20 @@ static void check_latency(struct scn_parse *parse, const struct scn_arg *given)
     }
 }
 
+static void check_firewall(struct scn_parse *parse, const struct scn_arg *args)
+{
+    const struct scn_arg *trickle = &args[SCN_FIREWALL_TRICKLE];
+
+    refuse_outside(parse, &args[SCN_FIREWALL_PORT], 1, UINT16_MAX,
+                   "a port is from 1 to 65535, found ");
+    refuse_outside(parse, trickle, 1, UINT32_MAX, "trickle= is from 1 to 4294967295, found ");
+    if (trickle->given && args[SCN_FIREWALL_REFUSE].given) {
+        scn_wrong(parse, column_of(parse->line, trickle),
+                  "a refused connection carries nothing, so remove `refuse` or the trickle of ",
+                  trickle->text);
+    }
+}
+
 static void check_count(struct scn_parse *parse, const struct scn_arg *arg, int64_t least)
 {
     warn_if(parse, is_outside(arg, least, UINT32_MAX), arg,
@@ -138,6 +152,9 @@ static void check_fault(struct scn_parse *parse, const struct scn_action *action
     case SCN_NARROW:
     case SCN_HANDSHAKE:
         check_count(parse, &args[0], 1);
+        return;
+    case SCN_FIREWALL:
+        check_firewall(parse, args);
         return;
     case SCN_DRIFT:
         check_drift(parse, &args[0]);

@@ -3,6 +3,7 @@
 #include "base/ensure.h"
 #include "base/minmax.h"
 #include "sim/world/faults.h"
+#include "sim/world/firewall.h"
 #include "sim/world/world.h"
 
 #define ARRIVE_RETRY_US    1000000u /* between attempts to reach an unresponsive host */
@@ -20,7 +21,7 @@ static bool arrive_blocked(struct sim *sim, struct sim_conn *conn, uint32_t side
         conn->stranded) {
         return false;
     }
-    sim_impact_if(sim, sim_pair_at(sim, from, to)->link.cut, SIM_IMPACT_BLOCKED, from, to);
+    sim_conn_report_cut(sim, conn, side);
     sim_impact_if(sim, flow->stalled, SIM_IMPACT_HELD, from, to);
     if (head->mark != SEGMENT_OPEN && head->mark != SEGMENT_REFUSED) {
         flow->waiting = true;
@@ -300,7 +301,7 @@ void sim_flow_due(struct sim *sim, struct sim_conn *conn, uint32_t side)
         sim_tcp_holds(sim, conn, side)) {
         return;
     }
-    if ((flow->stalled || pair->link.cut) && arrive_blocked(sim, conn, side)) {
+    if ((flow->stalled || sim_conn_is_cut(sim, conn, side)) && arrive_blocked(sim, conn, side)) {
         return;
     }
     mark = sim_flow_segment(flow, 0)->mark;
@@ -414,11 +415,8 @@ void sim_flow_offer(struct sim *sim, struct sim_conn *conn, uint32_t side)
 /* Does input reach the socket of the end `side`, and wait there? */
 static bool arrive_fills_socket(const struct sim *sim, const struct sim_conn *conn, uint32_t side)
 {
-    const struct sim_pair *pair =
-        sim_pair_at(sim, conn->ends[1 - side].process, conn->ends[side].process);
-
-    return conn->ends[side].throttled && !conn->flows[1 - side].stalled && !pair->link.cut &&
-           !conn->severed;
+    return conn->ends[side].throttled && !conn->flows[1 - side].stalled &&
+           !sim_conn_is_cut(sim, conn, 1 - side) && !conn->severed;
 }
 
 /* The input of the end `side` that is not consumed: offered, or in its socket. */

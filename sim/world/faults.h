@@ -38,6 +38,26 @@ struct sim_dial_path {
 struct sim_dial_path sim_get_dial_path(const struct sim *sim, uint32_t from, uint32_t to);
 void sim_set_dial_path(struct sim *sim, uint32_t from, uint32_t to, struct sim_dial_path path);
 
+/* ---- the connections that one process dials to one port of another ---- */
+enum sim_filter_kind {
+    SIM_FILTER_NONE,
+    SIM_FILTER_DROPS,    /* no packet passes in either direction, as on a cut link */
+    SIM_FILTER_REFUSES,  /* existing connections are reset, and new ones are refused */
+    SIM_FILTER_TRICKLES, /* each connection carries `kib_s` in each direction */
+};
+struct sim_filter {
+    enum sim_filter_kind kind;
+    uint32_t kib_s;
+};
+struct sim_port_rule {
+    uint32_t from, to, port;
+    struct sim_filter filter;
+};
+/* Replaces the earlier rule for the same processes and port. */
+void sim_set_port_rule(struct sim *sim, struct sim_port_rule rule);
+void sim_clear_port_rules(struct sim *sim, uint32_t from, uint32_t to);
+bool sim_has_port_rule(const struct sim *sim, uint32_t from, uint32_t to);
+
 /* A link that is stalled already also stalls the connections that were opened since it began. */
 void sim_stall_connections(struct sim *sim, uint32_t from, uint32_t to);
 

@@ -10,6 +10,7 @@
  * place. */
 #include "base/ensure.h"
 #include "base/minmax.h"
+#include "sim/world/firewall.h"
 #include "sim/world/world.h"
 
 #define FLOW_ROOM_FIRST 256u
@@ -223,6 +224,22 @@ static void flow_queue_fate(struct sim *sim, struct sim_conn *conn, uint32_t sid
     flow_queue(sim, conn, side, end, segment);
 }
 
+/* Each piece follows the previous one, and is no sooner than the link's own delay allows. */
+static void flow_queue_trickle(struct sim *sim, struct sim_conn *conn, uint32_t side, uint64_t end,
+                               const struct sim_link *link)
+{
+    const struct sim_flow *flow = &conn->flows[side];
+
+    for (uint64_t queued = flow_queued_to(flow); queued < end;) {
+        const struct sim_trickle piece = sim_firewall_trickle(sim, conn, end - queued);
+        const uint64_t begins_us = MAX(flow->last_due_us, sim->now_us + link->delay_min_us);
+
+        queued += piece.bytes;
+        flow_queue(sim, conn, side, queued,
+                   (struct sim_segment){.due_us = begins_us + piece.us, .mark = SEGMENT_BYTES});
+    }
+}
+
 /* Queue everything before `end` by the settings of the link: usually with one delay and no
  * faults. */
 static void flow_queue_link(struct sim *sim, struct sim_conn *conn, uint32_t side, uint64_t end,
@@ -233,6 +250,11 @@ static void flow_queue_link(struct sim *sim, struct sim_conn *conn, uint32_t sid
     const struct sim_link *link = &sim_pair_at(sim, from, to)->link;
     struct sim_fate fate;
 
+    if (conn->filter.kind == SIM_FILTER_TRICKLES) {
+        sim_link_carries(sim, from, to, &(struct sim_fate){0});
+        flow_queue_trickle(sim, conn, side, end, link);
+        return;
+    }
     if (__builtin_expect(sim_link_is_plain(sim, link), 1)) {
         sim_link_carries(sim, from, to, &(struct sim_fate){0});
         flow_queue(sim, conn, side, end,
@@ -297,14 +319,13 @@ static enum sim_verdict flow_tell_send(struct sim *sim, const struct sim_conn *c
                                        struct sim_event *event)
 {
     const struct sim_flow *flow = &conn->flows[side];
-    const struct sim_link *link = &sim_pair_at(sim, event->process, event->peer)->link;
 
     event->now_us = sim->now_us;
     event->serial = ++sim->serial;
     if (event->arrival_us < flow->last_due_us) {
         event->arrival_us = flow->last_due_us;
     }
-    if (link->cut || flow->stalled || flow->waiting) {
+    if (sim_conn_is_cut(sim, conn, side) || flow->stalled || flow->waiting) {
         event->arrival_us = UINT64_MAX;
     }
     if (sim_traces(sim, SIM_TRACE_MESSAGES)) {
@@ -445,7 +466,7 @@ static void flow_send_coded(struct sim *sim, struct sim_conn *conn, uint32_t sid
         if (len == 0 || len > left) {
             break;
         }
-        if (sim->options.seed != 0) {
+        if (sim->options.seed != 0 && conn->filter.kind != SIM_FILTER_TRICKLES) {
             flow_recall(flow, flow->cut);
         }
         if (!asks) {

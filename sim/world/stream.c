@@ -12,6 +12,7 @@
 #include "base/ensure.h"
 #include "base/minmax.h"
 #include "sim/support/shared_codec.h"
+#include "sim/world/firewall.h"
 #include "sim/world/twin.h"
 #include "sim/world/world.h"
 
@@ -280,14 +281,11 @@ static uint32_t stream_host(struct sim *sim, const struct sim_process *p, struct
 }
 
 /* Does a cut stop a connection attempt? */
-static bool stream_cut(const struct sim *sim, uint32_t a, uint32_t b)
+static bool stream_cut(const struct sim *sim, const struct sim_conn *conn)
 {
-    bool there = sim_pair_at(sim, a, b)->link.cut;
-    bool back = sim_pair_at(sim, b, a)->link.cut;
-
-    sim_impact_if(sim, there, SIM_IMPACT_BLOCKED, a, b);
-    sim_impact_if(sim, back, SIM_IMPACT_BLOCKED, b, a);
-    return there || back;
+    sim_conn_report_cut(sim, conn, 0);
+    sim_conn_report_cut(sim, conn, 1);
+    return sim_conn_is_cut(sim, conn, 0) || sim_conn_is_cut(sim, conn, 1);
 }
 
 /* Send the dialer's SYN, or schedule the failure of the dial. */
@@ -300,8 +298,8 @@ static void stream_connect(struct sim *sim, struct sim_conn *conn, struct sim_pr
     conn->dial_us = route.from_us;
     if (!route.found) {
         sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, route.from_us);
-    } else if (route.lost || (route.from_us == sim->now_us && p->program == NULL &&
-                              stream_cut(sim, p->index, target))) {
+    } else if (route.lost ||
+               (route.from_us == sim->now_us && p->program == NULL && stream_cut(sim, conn))) {
         /* No SYN gets a response. The dial of a program runs into its own limit. */
         if (!sim_proxy_answers(sim, conn, route.from_us + SIM_DIAL_US) && p->program == NULL) {
             sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, route.from_us + conn->limit_us);
@@ -386,6 +384,7 @@ void sim_stream_dial(struct sim *sim, struct sim_process *p, const struct effect
         conn->ends[1].process = p->index;
     }
     end_open(sim, conn, 0, p, effect->conn);
+    conn->filter = sim_firewall_filter_of(sim, conn);
     sim_flow_init(sim, conn, 0);
     sim_flow_init(sim, conn, 1);
     if (target == SIM_NONE) {
@@ -419,7 +418,7 @@ bool sim_stream_syn(struct sim *sim, struct sim_conn *conn)
     const struct sim_listener *listener = NULL;
 
     ENSURE(!conn->accepted);
-    if (stream_cut(sim, from, p->index) || p->power_off) {
+    if (stream_cut(sim, conn) || p->power_off) {
         stream_lose_syn(sim, conn);
         return false;
     }
@@ -429,7 +428,8 @@ bool sim_stream_syn(struct sim *sim, struct sim_conn *conn)
             listener = &p->listeners[i];
         }
     }
-    if (listener == NULL) {
+    sim_impact_if(sim, conn->filter.kind == SIM_FILTER_REFUSES, SIM_IMPACT_BLOCKED, from, p->index);
+    if (listener == NULL || conn->filter.kind == SIM_FILTER_REFUSES) {
         if (!sim_proxy_answers(sim, conn, back_us)) {
             sim_flow_mark(sim, conn, 1, SEGMENT_REFUSED, back_us);
             sim_flow_clear(&conn->flows[0]);
@@ -796,8 +796,8 @@ static void stream_heal_flow(struct sim *sim, struct sim_conn *conn, uint32_t si
     }
     flow->stalled = flow->stalled && link->stall;
     stream_hasten(sim, conn, side);
-    if (flow->waiting && !link->cut && !flow->stalled && !conn->ends[1 - side].throttled &&
-        !sim->processes[conn->ends[1 - side].process]->deaf) {
+    if (flow->waiting && !sim_conn_is_cut(sim, conn, side) && !flow->stalled &&
+        !conn->ends[1 - side].throttled && !sim->processes[conn->ends[1 - side].process]->deaf) {
         flow->waiting = false;
         sim_flow_segment(flow, 0)->due_us =
             sim->now_us +
@@ -878,6 +878,25 @@ void sim_break(struct sim *sim, uint32_t a, uint32_t b, uint32_t hears)
             conn->breaks++;
             stream_break(sim, conn, hears);
         }
+    }
+}
+
+void sim_stream_set_filter(struct sim *sim, struct sim_conn *conn, struct sim_filter filter)
+{
+    const bool widened =
+        conn->filter.kind == SIM_FILTER_TRICKLES && filter.kind != SIM_FILTER_TRICKLES;
+
+    conn->filter = filter;
+    if (filter.kind == SIM_FILTER_REFUSES && conn->accepted && !conn->severed) {
+        sim_impact_if(sim, true, SIM_IMPACT_BLOCKED, conn->ends[0].process, conn->ends[1].process);
+        conn->breaks++;
+        stream_break(sim, conn, SIM_ALL);
+    }
+    for (uint32_t side = 0; side < 2; side++) {
+        const struct sim_pair *pair =
+            sim_pair_at(sim, conn->ends[side].process, conn->ends[1 - side].process);
+
+        stream_heal_flow(sim, conn, side, &pair->link, widened);
     }
 }
 

@@ -77,6 +77,7 @@ struct sim *sim_open(const struct sim_options *options)
     sim->options = *options;
     sim->options.process_bytes = process_bytes;
     heap_init(&sim->heap, sim->mem);
+    ring_init(&sim->port_rules, sim->mem, sizeof(struct sim_port_rule));
     fx_init(&sim->fx, sim->mem);
     sim->conn_free = UINT32_MAX;
     sim->scheduled_free = UINT32_MAX;

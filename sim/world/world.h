@@ -182,6 +182,7 @@ struct sim_conn {
     bool stranded;            /* only a proxy has answered the dial (dial_path.c) */
     uint32_t round_trips;     /* that its handshake has begun so far */
     uint64_t proxy_closes_us; /* if it is stranded; UINT64_MAX: never */
+    struct sim_filter filter; /* of its port (firewall.c) */
     const struct sim_codec *codec;
     uint64_t dial_us;            /* start of the connection attempt */
     uint64_t limit_us;           /* its timeout; at most SIM_DIAL_US, except for programs */
@@ -504,6 +505,7 @@ struct sim {
     uint32_t twin_count;          /* the last processes are twins */
     struct sim_process *stand_in; /* see sim_stand_in; may be NULL */
     struct sim_pair *pairs;       /* from * pair_room + to */
+    struct ring port_rules;       /* struct sim_port_rule */
     uint32_t pair_room;
     struct sim_link link_default, link_self; /* for processes that will be added */
     enum sim_spread spread;
@@ -787,6 +789,7 @@ void sim_stream_stall(struct sim *sim, uint32_t from, uint32_t to);
 /* The link has changed: waiting segments may pass, unless it is cut or stalled. `widened`: it was
  * narrow, and is not any more. */
 void sim_stream_heal(struct sim *sim, uint32_t from, uint32_t to, bool widened);
+void sim_stream_set_filter(struct sim *sim, struct sim_conn *conn, struct sim_filter filter);
 /* The dial has reached the host: turns the SYN into an ACCEPT, or refuses. Returns true if the
  * ACCEPT is due at once. */
 bool sim_stream_syn(struct sim *sim, struct sim_conn *conn);

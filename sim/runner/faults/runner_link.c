@@ -101,10 +101,12 @@ static uint32_t *link_rate(struct sim_link *link, enum scn_fault fault)
     }
 }
 
-/* A proxy that closes is no excuse, because the dialer learns as much as from a refusal. */
+/* A proxy that closes is no excuse, because the dialer learns as much as from a refusal. A firewall
+ * affects both directions of its connections. */
 bool run_link_is_silenced(const struct run *run, uint32_t from, uint32_t to)
 {
-    return sim_get_dial_path(run->sim, from, to).proxy == SIM_PROXY_SILENT;
+    return sim_get_dial_path(run->sim, from, to).proxy == SIM_PROXY_SILENT ||
+           sim_has_port_rule(run->sim, from, to) || sim_has_port_rule(run->sim, to, from);
 }
 
 static bool is_held_for_good(const struct run *run, uint32_t from, uint32_t to)
@@ -248,7 +250,9 @@ static void stragglers_apply(struct run *run, uint32_t from, uint32_t to, const 
 
 static void path_change(struct run *run, uint32_t from, uint32_t to, struct sim_dial_path path)
 {
-    if (run_link_is_silenced(run, from, to) != (path.proxy == SIM_PROXY_SILENT)) {
+    const bool was_silent = sim_get_dial_path(run->sim, from, to).proxy == SIM_PROXY_SILENT;
+
+    if (was_silent != (path.proxy == SIM_PROXY_SILENT)) {
         run_touch_link(run, from, to);
     }
     sim_set_dial_path(run->sim, from, to, path);
@@ -267,6 +271,45 @@ static void path_apply(struct run *run, uint32_t from, uint32_t to, const struct
         path.proxy = SIM_PROXY_NONE;
     }
     path_change(run, from, to, path);
+}
+
+/* ---- single ports: `firewall` ---- */
+
+static struct sim_filter firewall_filter_of(const struct scn_arg *args)
+{
+    if (args[SCN_FIREWALL_TRICKLE].given) {
+        return (struct sim_filter){.kind = SIM_FILTER_TRICKLES,
+                                   .kib_s = (uint32_t)args[SCN_FIREWALL_TRICKLE].number};
+    }
+    return (struct sim_filter){.kind = args[SCN_FIREWALL_REFUSE].given ? SIM_FILTER_REFUSES
+                                                                       : SIM_FILTER_DROPS};
+}
+
+static void firewall_touch(struct run *run, uint32_t from, uint32_t to)
+{
+    run_touch_link(run, from, to);
+    run_touch_link(run, to, from);
+}
+
+static void firewall_apply(struct run *run, uint32_t from, uint32_t to, const struct fault *fault,
+                           bool set)
+{
+    struct sim_port_rule rule = {
+        .from = from, .to = to, .port = (uint32_t)fault->args[SCN_FIREWALL_PORT].number};
+
+    if (set) {
+        rule.filter = firewall_filter_of(fault->args);
+    }
+    firewall_touch(run, from, to);
+    sim_set_port_rule(run->sim, rule);
+}
+
+static void firewall_heal(struct run *run, uint32_t from, uint32_t to)
+{
+    if (sim_has_port_rule(run->sim, from, to)) {
+        firewall_touch(run, from, to);
+        sim_clear_port_rules(run->sim, from, to);
+    }
 }
 
 /* ---- ending faults, and their scope ---- */
@@ -314,6 +357,7 @@ static void link_unset(struct run *run, uint32_t from, uint32_t to, enum scn_fau
         run_await_end(run, 0, IMPACTS_NETWORK & ~IMPACT(MISDIALED) & ~IMPACT(BROKEN), from, to);
         sim_reroute(run->sim, from, to, to);
         path_change(run, from, to, (struct sim_dial_path){0});
+        firewall_heal(run, from, to);
         link = before;
         stragglers_end(run, sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_LATE));
         stragglers_end(run, sim_stragglers_at(run->sim, from, to, SIM_STRAGGLER_COPY));
@@ -406,6 +450,8 @@ static void scope_apply(struct run *run, const struct fault *fault, bool set)
                 stragglers_apply(run, from, to, fault, set);
             } else if (kind == SCN_PROXY || kind == SCN_HANDSHAKE) {
                 path_apply(run, from, to, fault, set);
+            } else if (kind == SCN_FIREWALL) {
+                firewall_apply(run, from, to, fault, set);
             } else if (set && kind != SCN_HEAL) {
                 link_set(run, from, to, kind, fault->args);
             } else {
@@ -445,6 +491,13 @@ static void scope_text(const struct run *run, const struct fault *fault, struct 
     } else if (fault->verb->param_count > 0 && fault->args[0].given && kind != SCN_BREAK) {
         text_char(text, ' ');
         text_span(text, fault->args[0].text);
+    }
+    if (kind == SCN_FIREWALL && fault->args[SCN_FIREWALL_REFUSE].given) {
+        text_str(text, " refuse");
+    }
+    if (kind == SCN_FIREWALL && fault->args[SCN_FIREWALL_TRICKLE].given) {
+        text_str(text, " trickle=");
+        text_span(text, fault->args[SCN_FIREWALL_TRICKLE].text);
     }
     if (makes_stragglers(fault)) {
         text_str(text, " by=");

@@ -5,6 +5,7 @@
  * never lost. tests/programs/network.py compares these rules with Linux. */
 #include "base/ensure.h"
 #include "base/minmax.h"
+#include "sim/world/firewall.h"
 #include "sim/world/world.h"
 
 #define SECOND_US 1000000ull
@@ -46,8 +47,8 @@ static bool tcp_passes(const struct sim *sim, const struct sim_conn *conn, uint3
     const uint32_t to = conn->ends[1 - side].process;
     const struct sim_link *link = &sim_pair_at(sim, conn->ends[side].process, to)->link;
 
-    return !link->cut && !(link->stall && conn->flows[side].stalled) && !conn->severed &&
-           !sim->processes[to]->power_off;
+    return !sim_conn_is_cut(sim, conn, side) && !(link->stall && conn->flows[side].stalled) &&
+           !conn->severed && !sim->processes[to]->power_off;
 }
 
 /* The same for a segment that is really sent, so that a fault which stops it has had an impact. */
@@ -57,7 +58,7 @@ static bool tcp_carries(const struct sim *sim, const struct sim_conn *conn, uint
     const uint32_t to = conn->ends[1 - side].process;
     const struct sim_link *link = &sim_pair_at(sim, from, to)->link;
 
-    sim_impact_if(sim, link->cut, SIM_IMPACT_BLOCKED, from, to);
+    sim_conn_report_cut(sim, conn, side);
     sim_impact_if(sim, link->stall && conn->flows[side].stalled, SIM_IMPACT_HELD, from, to);
     return tcp_passes(sim, conn, side);
 }
