@@ -19,7 +19,8 @@
     X(DISCOVERY_TIMEOUT, "discovery-timeout", "no quorum of followers connected within initLimit") \
     X(EPOCH_ACK_TIMEOUT, "epoch-ack-timeout",                                                      \
       "no quorum acknowledged the new epoch within initLimit")                                     \
-    X(SYNC_TIMEOUT, "sync-timeout", "no quorum synchronised with the leader within initLimit")     \
+    X(SYNC_TIMEOUT, "sync-timeout",                                                                \
+      "no quorum has synchronised, and no transfer has made progress within initLimit")            \
     X(EPOCH_ACK_IMPOSSIBLE, "epoch-ack-impossible",                                                \
       "too many voters reconnected after accepting the new epoch, so another epoch is needed")     \
     X(VOTER_LEFT, "voter-left", "no quorum of followers has connected in time after its election") \
@@ -47,12 +48,14 @@
       "the elected leader has voted for another server")                                           \
     X(LEADER_LOOKING, "leader-looking",                                                            \
       "the elected leader is still looking, so it probably does not receive the votes")            \
+    X(OTHER_QUORUM_WAITS, "other-quorum-waits", /* of a new leader, too */                         \
+      "the synchronisation takes long, and enough other voters are waiting to form a quorum")      \
     X(LEADER_CLOSED, "leader-closed", "the leader closed the connection")                          \
     X(OBSERVER_MASTER_CLOSED, "observer-master-closed",                                            \
       "the observer master closed the connection")                                                 \
     X(LEADER_SILENT, "leader-silent", "the leader has sent nothing for terrarium.leaderSilenceMs") \
     X(LEADER_TIMEOUT, "leader-timeout",                                                            \
-      "the connection to the leader timed out (syncLimit, or initLimit while synchronising)")      \
+      "the connection to the leader timed out (syncLimit, or at most initLimit before serving)")   \
     X(EXPECTED_LEADERINFO, "expected-leaderinfo",                                                  \
       "the leader did not respond with a valid LEADERINFO")                                        \
     X(LEADER_EPOCH_LOWER, "leader-epoch-lower",                                                    \

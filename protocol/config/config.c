@@ -702,3 +702,14 @@ uint64_t config_leader_silence_us(const struct config *config)
     }
     return config_us(limit_ms);
 }
+
+uint64_t config_patience_us(const struct config *config, int64_t limit_ticks, uint32_t timeouts)
+{
+    const uint64_t limit_us = config_us(config->tick_ms) * (uint64_t)limit_ticks;
+    uint64_t wait_us = config_us(MAX(SILENCE_DEFAULT_MS, config->tick_ms * SILENCE_DEFAULT_TICKS));
+
+    for (uint32_t i = 0; i < timeouts && wait_us < limit_us; i++) {
+        wait_us *= 2;
+    }
+    return MIN(wait_us, limit_us);
+}

@@ -39,7 +39,7 @@
       INT32_MAX) /* <= 0: tickTime*syncLimit */                                                   \
     X(election_bind_tries, "electionPortBindRetry", 3, 0, INT32_MAX) /* 0: forever */             \
     X(notification_min_ms, "fastleader.minNotificationInterval", 200, 1, INT32_MAX)               \
-    X(notification_max_ms, "fastleader.maxNotificationInterval", 60000, 1, INT32_MAX)             \
+    X(notification_max_ms, "fastleader.maxNotificationInterval", 2000, 1, INT32_MAX)              \
     X(leader_epoch_wait_ms, "leader.maxTimeToWaitForEpoch", 1000, -1, INT32_MAX)                  \
     X(leader_connect_delay_ms, "leaderConnectDelayDuringRetryMs", 100, 0, INT32_MAX)              \
     X(observer_reconnect_ms, "observer.reconnectDelayMs", 0, 0, INT32_MAX)                        \
@@ -425,6 +425,9 @@ uint64_t config_dial_us(const struct config *config);
 #define CONFIG_SILENCE_TICKS_MIN 2 /* an idle leader pings only twice a tick */
 /* For how long a serving learner waits for a totally silent leader; 0 if only syncLimit applies. */
 uint64_t config_leader_silence_us(const struct config *config);
+/* For how long a server waits for a peer before it serves: the longer of five ticks and 10 s,
+ * doubled for each earlier timeout with that peer, but at most `limit_ticks`. */
+uint64_t config_patience_us(const struct config *config, int64_t limit_ticks, uint32_t timeouts);
 /* Convert a millisecond field (>= 0) to microseconds, the unit of clocks and deadlines. */
 static inline uint64_t config_us(int64_t ms)
 {

@@ -8,7 +8,7 @@
  *   election_start
  *      |
  *      v
- *   LOOKING     votes are exchanged, and sent again after 200 ms, 400 ms ... 60 s
+ *   LOOKING     votes are exchanged, and sent again after 200 ms, 400 ms ... 2 s
  *      |    ^
  *      |    |   a better vote comes
  *      v    |
@@ -54,7 +54,8 @@ struct vote {
 struct election_timing {
     uint64_t settle_us;     /* finalizeWait: 200 ms */
     uint64_t resend_min_us; /* first wait before notifications are sent again: 200 ms */
-    uint64_t resend_max_us; /* 60 s */
+    uint64_t resend_max_us; /* 2 s */
+    uint64_t patience_us;   /* the longest time for which a candidate is passed over: 10 s */
 };
 extern const struct election_timing election_timing_default;
 
@@ -100,7 +101,11 @@ struct election {
     uint64_t grace_until_us;  /* WAKE_NEVER unless only the new membership lacks a quorum */
     int64_t avoided;          /* see election_avoid */
     uint64_t avoided_until_us;
-    uint64_t answered; /* the number of replies to non-voters in the present resend interval */
+    uint64_t pass_from_us; /* the start of the election, or the last readmission */
+    uint64_t pass_busy_us; /* the same, or the last report of a voter that is not free yet */
+    bool has_ignored;
+    struct vote ignored; /* since then, for the candidate that is to be readmitted next */
+    uint64_t answered;   /* the number of replies to non-voters in the present resend interval */
     uint64_t answered_until_us;
     bool decided;
     bool found_established; /* a quorum already followed the leader of `current` */
@@ -151,6 +156,18 @@ bool election_may_support(const struct election *election, const struct vote *ca
 /* Until `until_us`, ignore the votes for `leader`, as if they were lost. The server still takes
  * part in the election of any other leader. */
 void election_avoid(struct election *election, int64_t leader, uint64_t until_us);
+/* `candidate` has failed this server, so the next elections ignore the votes for it, until one of
+ * them finds no other leader (election_pass.c). The server still joins the candidate if a quorum
+ * reports it as their leader. */
+void election_pass_over(struct election *election, int64_t candidate);
+/* Did a quorum without its winner take part in the last election? */
+bool election_had_quorum_without_leader(const struct election *election);
+bool election_is_passed_over(const struct election *election, int64_t candidate);
+/* Count the attempts with this leader that took too long, until this server serves. */
+void election_count_timeout(struct election *election, int64_t candidate);
+uint32_t election_get_timeouts(const struct election *election, int64_t candidate);
+/* `first_us`, doubled for each failed attempt since this server last served, up to 16 times. */
+uint64_t election_back_off_us(const struct election *election, uint64_t first_us);
 /* The role has ended, but the server must wait for its disk before it can look for a leader. It
  * sends no replies until election_start, because a server that still appears to lead or follow
  * would keep the others from electing. */
@@ -163,9 +180,6 @@ bool election_replay_early(struct election *election, struct fx *fx, uint64_t no
 /* A notification came from server `from`; this server may be in any state. */
 void election_on_notification(struct election *election, struct fx *fx, uint64_t now_us,
                               int64_t from, const struct wire_vote *notice);
-/* Has `from`, which voted for the same leader as this server, begun a later round? */
-bool election_is_abandoned(const struct election *election, int64_t from,
-                           const struct wire_vote *notice);
 /* While settling: end the election at once when no better vote can come. That is so when every
  * voter has sent the vote that a quorum agrees on, or cannot be reached (`absent`). */
 void election_try_early(struct election *election, struct fx *fx, uint64_t now_us,
@@ -195,8 +209,11 @@ void election_set_epoch(struct election *election, int64_t epoch);
 
 /* This server serves now: make its report the output. Its receivers are the voters whose later
  * round this election has ignored, and the caller adds the servers without a vote. All of those
- * ask ever more rarely during an outage. */
+ * would otherwise wait for their next resend. */
 void election_report(struct election *election);
+
+/* This server has a role: make its report to every other voter the output. */
+void election_announce(struct election *election);
 
 static inline void election_out_clear(struct election *election)
 {

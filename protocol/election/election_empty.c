@@ -121,7 +121,16 @@ bool election_needs_round(const struct election *election)
     return needs;
 }
 
-void election_trace_unheard(const struct election *election, struct fx *fx)
+/* A wait that lasts is logged once a minute, and not with each resend. */
+static bool election_is_due_to_log(const struct election *election, uint64_t now_us)
+{
+    constexpr uint64_t minute_us = 60'000'000;
+
+    return election->wait_us < election->timing.resend_max_us ||
+           (now_us - election->started_us) % minute_us < election->wait_us + election->wait_us / 2;
+}
+
+void election_trace_unheard(const struct election *election, struct fx *fx, uint64_t now_us)
 {
     char buffer[256];
     struct text ids;
@@ -139,7 +148,7 @@ void election_trace_unheard(const struct election *election, struct fx *fx)
             text_i64(&ids, slot->sid);
         }
     }
-    if (count > 0) {
+    if (count > 0 && election_is_due_to_log(election, now_us)) {
         fx_trace(fx, TRACE_AWAITS_VOTERS, count, 0, 0, span_make(buffer, ids.len));
     }
 }

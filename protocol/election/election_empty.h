@@ -24,6 +24,6 @@ const struct vote *election_find_support(const struct election *election);
 /* Has a wary member a vote of every voter, but in a round that does not count? */
 bool election_needs_round(const struct election *election);
 /* Emit TRACE_AWAITS_VOTERS if this is a wary voter that has not heard every other one. */
-void election_trace_unheard(const struct election *election, struct fx *fx);
+void election_trace_unheard(const struct election *election, struct fx *fx, uint64_t now_us);
 
 #endif

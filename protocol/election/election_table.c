@@ -5,7 +5,8 @@
 const struct election_timing election_timing_default = {
     .settle_us = 200000,
     .resend_min_us = 200000,
-    .resend_max_us = 60000000,
+    .resend_max_us = 2000000,
+    .patience_us = 10000000,
 };
 
 /* -- comparing -- */

@@ -22,9 +22,12 @@ struct election_slot {
     struct wire_vote early;     /* its vote that arrived before election_start */
     /* `early` expires then, when the voter will have resent it; 0 if none */
     uint64_t early_until_us;
-    int64_t looks_in;    /* the round of its last vote, if that was LOOKING; otherwise 0 */
-    bool met;            /* a notification has come since this process started */
-    int64_t first_round; /* of the first one, which may be much older (election_empty.h) */
+    int64_t looks_in;      /* the round of its last vote, if that was LOOKING; otherwise 0 */
+    bool met;              /* a notification has come since this process started */
+    int64_t first_round;   /* of the first one, which may be much older (election_empty.h) */
+    bool passed_over;      /* see election_pass_over */
+    uint64_t readmissions; /* how often that has ended, since this server last served */
+    uint32_t timeouts;     /* see election_count_timeout */
 };
 
 /* Does `a` beat `b`? Weights are those of the committed membership. A server that is only in the
@@ -37,5 +40,16 @@ const char *election_why(const struct election *election, const struct vote *a,
 
 /* The slot of a voter, or NULL. */
 struct election_slot *election_find(const struct election *election, int64_t sid);
+
+/* ---- election_pass.c ---- */
+/* An election begins. */
+void election_begin_pass(struct election *election, uint64_t now_us);
+/* Is this a LOOKING server's vote that must be ignored? Then it is remembered for the next two. */
+bool election_ignores(struct election *election, const struct ballot *ballot, uint64_t now_us);
+/* When the candidate of such a vote gets another chance; WAKE_NEVER if none was ignored. */
+uint64_t election_pass_ends_us(const struct election *election);
+void election_end_pass(struct election *election, uint64_t now_us);
+/* This server serves, so its next election is a first attempt. */
+void election_forget_failures(struct election *election);
 
 #endif

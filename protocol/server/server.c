@@ -174,11 +174,12 @@ static bool server_make_ensemble(struct server *server)
             ERR_OK) {
         return false;
     }
-    election_set_timing(
-        &server->election,
-        &(struct election_timing){.settle_us = config_us(config->settle_ms),
-                                  .resend_min_us = config_us(config->notification_min_ms),
-                                  .resend_max_us = config_us(config->notification_max_ms)});
+    election_set_timing(&server->election,
+                        &(struct election_timing){
+                            .settle_us = config_us(config->settle_ms),
+                            .resend_min_us = config_us(config->notification_min_ms),
+                            .resend_max_us = config_us(config->notification_max_ms),
+                            .patience_us = config_patience_us(config, config->init_ticks, 0)});
     return true;
 }
 
@@ -271,7 +272,7 @@ static void server_on_votes(struct server *server, struct fx *fx, const struct i
         if (server_adopt_members(server, fx, &notice)) {
             server_look_again(server, fx, in);
         }
-        server_on_vote_as_follower(server, in->mono_us, from, &notice);
+        server_attempt_on_notification(server, in->mono_us, from, &notice);
         election_on_notification(&server->election, fx, in->mono_us, from, &notice);
         server_after_election(server, fx, in);
     }
@@ -499,6 +500,7 @@ static void server_on_time(struct server *server, struct fx *fx, const struct in
         zab_learner_on_time(&server->learner, fx, now_us);
     }
     server_silence_on_time(server, fx, now_us);
+    server_attempt_on_time(server, fx, in);
     if (server->learner.phase == LEARNER_CONNECT && server->learner.tries > 0 &&
         peers_is_absent(&server->peers, fx, now_us, server->learner.leader)) {
         zab_learner_give_up(&server->learner, REASON_LEADER_DOWN);
@@ -516,6 +518,7 @@ static void server_set_wake(struct server *server, struct fx *fx, const struct i
         fx_wake(fx, zab_leader_wake_us(&server->leader));
         fx_wake(fx, zab_leader_wake_us(&server->observer_master.leader));
         fx_wake(fx, zab_learner_wake_us(&server->learner));
+        fx_wake(fx, server_attempt_wake_us(server));
         server_silence_set_wake(server, fx);
     }
     if (server_is_in_charge(server) && tree_zxid(server->tree) >= server->expire_after_zxid) {

@@ -3,10 +3,8 @@
 #include "base/minmax.h"
 #include "protocol/server/server_state.h"
 
-#define RELOAD_MIN_US    100000u
-#define RELOAD_MAX_US    10000000u
-#define REJOIN_SHIFT_MAX 4u       /* a follower's delays double this many times */
-#define VOTE_TRANSIT_US  1000000u /* see server_on_vote_as_follower */
+#define RELOAD_MIN_US 100000u
+#define RELOAD_MAX_US 10000000u
 
 void server_go(struct server *server, enum server_phase next)
 {
@@ -72,14 +70,7 @@ static void server_look(struct server *server, struct fx *fx, const struct input
     server->look_us = in->mono_us;
     metrics_count(&server->metrics, METRIC_LOOKINGS, 1);
     server_plan_read_only(server, in);
-    if (server->election.attempts == 0) {
-        /* A former leader may be unable to receive, and then cannot reconnect. Its followers need
-         * its repeated vote to notice that (server_on_vote_as_follower). */
-        bool led = server->election.state == VOTE_LEADING;
-
-        peers_allow_time(&server->peers, in->mono_us,
-                         led ? 2 * VOTE_TRANSIT_US : VOTE_TRANSIT_US / 2);
-    }
+    server_attempt_on_look(server, in->mono_us);
     server_look_again(server, fx, in);
     while (server->role == ROLE_LOOKING &&
            election_replay_early(&server->election, fx, in->mono_us)) {
@@ -114,6 +105,7 @@ static void server_enter(struct server *server, struct fx *fx, const struct inpu
     }
     server_end_read_only(server, fx);
     server_go(server, SERVER_JOINING);
+    server_attempt_begin(server, in->mono_us);
     if (server->election.state != VOTE_OBSERVING) {
         metrics_add(&server->metrics, METRIC_ELECTION_MS,
                     metrics_ms_since(&server->metrics, server->look_us));
@@ -275,8 +267,7 @@ static bool server_may_resume(const struct server *server, bool authority)
            server->kept_epoch + 1;
 }
 
-/* Observers repeat their votes ever more seldom during an outage, so tell them that it has
- * ended. */
+/* Observers would otherwise learn of the leader only when they repeat their votes. */
 static void server_report_leader(struct server *server, struct fx *fx, const struct input *in)
 {
     struct bytes *out = fx_out(fx);
@@ -431,44 +422,7 @@ static uint64_t server_observer_wait_us(const struct server *server, const struc
  * So it waits 200 ms, and up to 3.2 s after further failed attempts. */
 static uint64_t server_rejoin_wait_us(const struct server *server)
 {
-    const struct election *election = &server->election;
-
-    return election->timing.resend_min_us << MIN(election->attempts, REJOIN_SHIFT_MAX);
-}
-
-/* A server that can send but not receive may win an election without ever learning it. It then
- * repeats its vote, which is ignored in the next round because its round is older. A vote may also
- * have been in transit, so the time allowed for that doubles with each failed attempt. (Apache's
- * followers wait for such a leader until initLimit.) */
-void server_on_vote_as_follower(struct server *server, uint64_t now_us, int64_t from,
-                                const struct wire_vote *notice)
-{
-    uint64_t failed = server->election.attempts == 0 ? 0 : server->election.attempts - 1;
-    uint64_t transit_us = (uint64_t)VOTE_TRANSIT_US << MIN(failed, REJOIN_SHIFT_MAX);
-    bool overdue = now_us >= server->role_us + transit_us;
-    bool connecting = server->learner.phase == LEARNER_CONNECT;
-
-    if (notice->state != VOTE_LOOKING || server->role != ROLE_FOLLOWING) {
-        return;
-    }
-    if (connecting && from == server->follows && notice->leader != from &&
-        notice->election_epoch == server->election.current.round) {
-        /* It has seen a better candidate at the last moment, and will not lead in this round. A
-         * designated leader has no round, so its old votes do not match. */
-        zab_learner_give_up(&server->learner, REASON_LEADER_CHANGED_VOTE);
-        return;
-    }
-    if (from == server->follows && (connecting || server->learner.phase == LEARNER_REGISTER)) {
-        /* A vote of a later round cannot have been in transit since before the election. */
-        int64_t round = server->election.current.round;
-
-        if (overdue || (round != -1 && notice->election_epoch > round)) {
-            zab_learner_give_up(&server->learner, REASON_LEADER_LOOKING);
-        }
-    } else if (overdue && connecting && election_is_abandoned(&server->election, from, notice)) {
-        /* The leader's repeated vote may have reached only that follower. */
-        zab_learner_give_up(&server->learner, REASON_LEADER_CONNECT_TIMEOUT);
-    }
+    return election_back_off_us(&server->election, server->election.timing.resend_min_us);
 }
 
 static void server_trace_retired(const struct server *server, struct fx *fx, enum reason why)
@@ -495,6 +449,7 @@ void server_leave(struct server *server, struct fx *fx, const struct input *in, 
 
     ENSURE(server->role != ROLE_LOADING);
     server_trace_retired(server, fx, why);
+    server_attempt_end(server, why);
     zab_learner_weigh_backlog(&server->learner, fx);
     broken = server->learner.tree_broken || server->learner.unlogged;
     if (server->role == ROLE_LEADING && server->leader.handing_over) {

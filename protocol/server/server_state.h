@@ -70,6 +70,13 @@ enum server_phase {
     SERVER_SERVING
 };
 
+/* server_attempt.c; valid in SERVER_JOINING */
+struct server_attempt {
+    uint64_t due_us; /* when it becomes overdue; WAKE_NEVER if it is already, or never will be */
+    bool overdue;
+    struct acks waiting; /* the voters that have shown that they do not serve */
+};
+
 /* server_confirm.c */
 /* So many answered revalidations may wait for a commit. */
 constexpr uint64_t SERVER_RENEWALS_MAX = 65536;
@@ -162,6 +169,7 @@ struct server {
     struct zab_backlog_place logged;
     uint32_t held_conn; /* the leader's connection while reading is paused for them; else 0 */
     struct server_silence silence;
+    struct server_attempt attempt;
     struct server_stale stale;
 
     bool hand_over_pending;     /* server_hand_over_continue has something to do */
@@ -222,9 +230,6 @@ void server_on_broken(struct server *server, struct fx *fx, const struct input *
 void server_look_again(struct server *server, struct fx *fx, const struct input *in);
 /* Send the election's pending notifications, and enter the role that it has decided. */
 void server_after_election(struct server *server, struct fx *fx, const struct input *in);
-/* Give up on the elected leader if this notification shows that it does not lead. */
-void server_on_vote_as_follower(struct server *server, uint64_t now_us, int64_t from,
-                                const struct wire_vote *notice);
 /* Check whether the role has started serving or is lost, and whether the log has settled or must be
  * reloaded. */
 void server_check_role(struct server *server, struct fx *fx, const struct input *in);
@@ -319,6 +324,19 @@ void server_silence_on_time(struct server *server, struct fx *fx, uint64_t now_u
 /* The next effect is a barrier; `context` is the server. */
 void server_silence_on_barrier(void *context, struct fx *fx);
 void server_silence_set_wake(const struct server *server, struct fx *fx);
+
+/* ---- server_attempt.c ---- */
+/* An election is about to begin. */
+void server_attempt_on_look(struct server *server, uint64_t now_us);
+/* It has ended, and the role with the leader `server->follows` is about to begin. */
+void server_attempt_begin(struct server *server, uint64_t now_us);
+/* Call it before the election handles the notification. It may end the role. */
+void server_attempt_on_notification(struct server *server, uint64_t now_us, int64_t from,
+                                    const struct wire_vote *notice);
+void server_attempt_on_time(struct server *server, struct fx *fx, const struct input *in);
+uint64_t server_attempt_wake_us(const struct server *server);
+/* A role is about to end, whether or not it has served. */
+void server_attempt_end(struct server *server, enum reason why);
 
 /* -- server_stale.c: a learner whose disk is slower than the writes -- */
 void server_stale_on_time(struct server *server, struct fx *fx, uint64_t now_us);

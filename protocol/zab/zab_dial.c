@@ -45,8 +45,10 @@ bool zab_master_address(const struct member_address *server, int64_t port, struc
 }
 
 /* Open the next connection. */
-static void dial(struct zab_learner *learner, struct fx *fx, struct span address, uint64_t limit_us)
+static void dial(struct zab_learner *learner, struct fx *fx, struct span address, uint64_t now_us)
 {
+    const uint64_t limit_us = config_dial_us(learner->deps.config);
+
     ENSURE(learner->phase == LEARNER_CONNECT);
     ENSURE(!learner->connected);
     learner->conn += 1;
@@ -54,6 +56,7 @@ static void dial(struct zab_learner *learner, struct fx *fx, struct span address
         learner->conn = learner->conn_first;
     }
     learner->dialing = true;
+    learner->dial_until_us = now_us + limit_us;
     fx_dial_within(fx, learner->conn, address, limit_us);
 }
 
@@ -74,15 +77,14 @@ static bool dial_master(struct zab_learner *learner, struct fx *fx, uint64_t now
             zab_master_address(&member->addresses[learner->network % member->address_count],
                                config->observer_master_port, &address)) {
             learner->master = member->sid;
-            learner->dial_until_us = now_us + config_dial_us(config);
-            dial(learner, fx, fx_copy(fx, span_make(buffer, address.len)), config_dial_us(config));
+            dial(learner, fx, fx_copy(fx, span_make(buffer, address.len)), now_us);
             return true;
         }
     }
     return false;
 }
 
-static enum reason dial_leader(struct zab_learner *learner, struct fx *fx)
+static enum reason dial_leader(struct zab_learner *learner, struct fx *fx, uint64_t now_us)
 {
     const struct member *member = dial_find_leader(learner);
 
@@ -90,8 +92,7 @@ static enum reason dial_leader(struct zab_learner *learner, struct fx *fx)
         return REASON_LEADER_NOT_A_MEMBER;
     }
     learner->master = -1;
-    dial(learner, fx, member->addresses[learner->network % member->address_count].quorum,
-         member->address_count == 1 ? 0 : config_dial_us(learner->deps.config));
+    dial(learner, fx, member->addresses[learner->network % member->address_count].quorum, now_us);
     return REASON_NONE;
 }
 
@@ -107,7 +108,7 @@ static enum reason dial_next(struct zab_learner *learner, struct fx *fx, uint64_
         learner->retry_at_us = now_us + config_us(learner->deps.config->leader_connect_delay_ms);
         return REASON_NONE;
     }
-    return dial_leader(learner, fx);
+    return dial_leader(learner, fx, now_us);
 }
 
 /* Whether the leader has an address that this attempt has not tried. */
@@ -128,13 +129,12 @@ enum reason zab_dial_begin(struct zab_learner *learner, struct fx *fx, uint64_t 
 {
     const struct config *config = learner->deps.config;
     const struct membership *members = learner->deps.ensemble->committed;
-    uint64_t limit_ticks =
-        (uint64_t)(config->connect_ticks > 0 ? config->connect_ticks : config->init_ticks);
+    int64_t limit_ticks = config->connect_ticks > 0 ? config->connect_ticks : config->init_ticks;
 
     learner->tries = 0;
     learner->networks_tried = 0;
     learner->retry_at_us = WAKE_NEVER;
-    learner->give_up_us = now_us + config_us(config->tick_ms) * limit_ticks;
+    learner->give_up_us = now_us + config_patience_us(config, limit_ticks, learner->timeouts);
     learner->masters = 0;
     learner->master_rounds = 0;
     if (learner->observer && config->observer_master_port != 0 && members->voter_count > 1) {
@@ -163,10 +163,11 @@ enum reason zab_dial_failed(struct zab_learner *learner, struct fx *fx, uint64_t
         return dial_next(learner, fx, now_us);
     }
     if (dial_has_other(learner)) {
-        return dial_leader(learner, fx);
+        return dial_leader(learner, fx, now_us);
     }
     learner->tries += 1;
-    if (learner->tries >= CONNECT_TRIES) {
+    /* Only a quick refusal can come from a leader that has yet to open its port. */
+    if (learner->tries >= CONNECT_TRIES || now_us >= learner->dial_until_us) {
         return REASON_LEADER_REFUSES;
     }
     wait_us = config_us(learner->deps.config->leader_connect_delay_ms);

@@ -90,7 +90,6 @@ struct zab_twin {
 /* The followers that the leader has disconnected to send them a snapshot (zab_resync.c). */
 struct zab_resync {
     struct acks followers;
-    int64_t zxid;      /* its last commit at that time */
     uint64_t until_us; /* it waits for them until then */
 };
 

@@ -16,16 +16,18 @@ static uint64_t learner_tick_us(const struct zab_learner *learner)
     return config_us(learner->deps.config->tick_ms);
 }
 
-static uint64_t learner_init_us(const struct zab_learner *learner)
+static uint64_t learner_patience_us(const struct zab_learner *learner)
 {
-    return learner_tick_us(learner) * (uint64_t)learner->deps.config->init_ticks;
+    const struct config *config = learner->deps.config;
+
+    return config_patience_us(config, config->init_ticks, learner->timeouts);
 }
 
 static uint64_t learner_limit_us(const struct zab_learner *learner)
 {
     return learner->phase >= LEARNER_UPTODATE
                ? learner_tick_us(learner) * (uint64_t)learner->deps.config->sync_ticks
-               : learner_init_us(learner);
+               : learner_patience_us(learner);
 }
 
 /* ---- lifecycle ---- */
@@ -240,7 +242,7 @@ void zab_learner_on_opened(struct zab_learner *learner, struct fx *fx, uint64_t 
                      zxid_make(store_accepted_epoch(learner->deps.store), 0), &info);
     zab_learner_send(learner, fx, out);
     learner->phase = LEARNER_REGISTER;
-    learner->deadline_us = now_us + learner_init_us(learner);
+    learner->deadline_us = now_us + learner_patience_us(learner);
 }
 
 static void learner_leave_closed(struct zab_learner *learner)
@@ -466,7 +468,7 @@ static size_t learner_on_stream(struct zab_learner *learner, struct fx *fx, stru
     bool done = false;
     enum err err;
 
-    learner->deadline_us = now_us + learner_init_us(learner);
+    learner->deadline_us = now_us + learner_patience_us(learner);
     if (learner->stream_ended) {
         return learner_on_mark(learner, fx, input);
     }

@@ -66,6 +66,7 @@ struct zab_learner {
     bool violated;        /* LEFT: because of a violation (zab_faulty.h) */
     bool observer;
     enum zab_promise promise; /* the owner keeps it up to date until LEADERINFO */
+    uint32_t timeouts;        /* set by the owner before the start; see config_patience_us */
     int64_t leader;
     int64_t master;          /* sid of the observer master being dialed or used; -1 if none */
     uint32_t masters;        /* members still to be tried as observer masters before the leader */

@@ -116,7 +116,7 @@ void zab_peer_send(struct zab_peer *peer, struct fx *fx, const struct bytes *out
 /* The same, ahead of the proposals and commits that wait for a slow link. */
 void zab_peer_send_ahead(struct zab_peer *peer, struct fx *fx, const struct bytes *out);
 /* A transfer to or from this learner has made progress, so its deadline begins again. */
-void zab_peer_on_progress(const struct zab_leader *leader, struct zab_peer *peer, uint64_t now_us);
+void zab_peer_on_progress(struct zab_leader *leader, struct zab_peer *peer, uint64_t now_us);
 /* How long the leader waits for its next packet: initLimit or syncLimit. */
 uint64_t zab_peer_patience_us(const struct zab_leader *leader, const struct zab_peer *peer);
 
@@ -140,9 +140,6 @@ void zab_lag_drop_distant(struct zab_leader *leader, struct fx *fx);
  * may drop any follower. */
 void zab_resync_on_lagging_ack(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                                bool moved, uint64_t now_us);
-/* Has it returned from such a drop, and does it still need its snapshot? */
-bool zab_resync_is_due(const struct zab_leader *leader, const struct zab_peer *peer,
-                       uint64_t now_us);
 
 /* zab_silence.c */
 void zab_silence_on_info(const struct zab_leader *leader, struct zab_peer *peer,

@@ -1,17 +1,17 @@
 /* zab_resync.c - a leader synchronises a follower again if its backlog blocks all commits.
  *
  * A follower that lags harms only itself, until the quorum needs it. Then no write is committed
- * before it has worked off its whole backlog. The leader instead disconnects it, and sends it a
- * snapshot when it returns. That can cost an election, so the leader does it to as few followers
- * as the quorum needs, and only if it saves much time. */
+ * before it has worked off its whole backlog. The leader instead disconnects it, and finds a
+ * snapshot cheaper when it returns (zab_sync.c). That can cost an election, so the leader does it
+ * to as few followers as the quorum needs, and only if it saves much time. */
 #include "protocol/zab/zab_resync.h"
 
 #include "base/ensure.h"
 #include "base/minmax.h"
 #include "protocol/zab/zab_peer.h"
 
-/* The snapshot, and a single fsync, may each take this part of initLimit. The pace can fall, and
- * the replacement of an epoch file takes two fsyncs. */
+/* A single fsync may take this part of initLimit. The pace can fall, and the replacement of an
+ * epoch file takes two fsyncs. */
 #define RESYNC_INIT_PARTS 4u
 /* The backlog must take so many times as long as the snapshot, whose size is only an estimate. */
 #define RESYNC_MARGIN 4u
@@ -38,7 +38,7 @@ uint64_t zab_resync_us(const struct config *config, const struct tree *tree,
     const uint64_t snapshot_us = zab_pace_us(pace, image_estimate_bytes(tree));
     const bool retries = INSTALL_FSYNCS * pace->gap_us + snapshot_us > init_us;
 
-    if (snapshot_us > init_us / RESYNC_INIT_PARTS || pace->gap_us > init_us / RESYNC_INIT_PARTS) {
+    if (pace->gap_us > init_us / RESYNC_INIT_PARTS) {
         return UINT64_MAX;
     }
     return RESYNC_MARGIN * snapshot_us +
@@ -185,7 +185,6 @@ static void resync_weigh(struct zab_leader *leader, struct fx *fx, struct zab_pe
     }
     acks_join(&followers, peer->bits);
     leader->resync = (struct zab_resync){.followers = followers,
-                                         .zxid = leader->committed,
                                          .until_us = now_us + config_us(config->tick_ms) *
                                                                   (uint64_t)config->init_ticks};
     zab_peer_drop(leader, fx, peer, REASON_SNAPSHOT_IS_FASTER);
@@ -206,14 +205,4 @@ void zab_resync_on_lagging_ack(struct zab_leader *leader, struct fx *fx, struct 
         next = link->next;
         resync_weigh(leader, fx, LIST_ITEM(link, struct zab_peer, link), now_us);
     }
-}
-
-bool zab_resync_is_due(const struct zab_leader *leader, const struct zab_peer *peer,
-                       uint64_t now_us)
-{
-    const struct acks awaited = resync_awaited(leader, now_us);
-
-    return ((awaited.committed & peer->bits.committed) != 0 ||
-            (awaited.seen & peer->bits.seen) != 0) &&
-           peer->state_zxid < leader->resync.zxid;
 }

@@ -8,6 +8,9 @@
 #include "protocol/config/config.h"
 #include "tree/tree.h"
 
+/* A snapshot costs the learner further fsyncs and its clients, which counts as so many bytes. */
+constexpr uint64_t ZAB_SNAP_EXTRA_BYTES = 128 * 1024;
+
 /* So many bytes of proposals have reached a follower's disk in so much time. */
 struct zab_pace {
     uint64_t bytes, us;
@@ -17,7 +20,7 @@ struct zab_pace {
 /* The time for `bytes` at this pace, whose own `bytes` are not 0. */
 uint64_t zab_pace_us(const struct zab_pace *pace, uint64_t bytes);
 /* A new synchronisation with a snapshot of `tree` pays if the backlog takes longer than this.
- * UINT64_MAX if it might not end within initLimit, so that every attempt could fail. */
+ * UINT64_MAX if its fsyncs might not end within initLimit, so that every attempt could fail. */
 uint64_t zab_resync_us(const struct config *config, const struct tree *tree,
                        const struct zab_pace *pace);
 /* The same for a follower that has lost its leader, and so must synchronise in any case. */

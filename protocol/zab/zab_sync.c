@@ -10,6 +10,8 @@
  *                                 P is not, else:       SNAP
  *   P < min                       the log files have it: the same, read from there; else SNAP
  *
+ * Unlike Apache, a leader also sends SNAP whenever that is cheaper than the transactions in memory.
+ *
  * Then, in every case: the committed transactions that the learner lacks, as PROPOSAL and COMMIT;
  * to followers the proposals in flight; NEWLEADER. A tree, or the log, is streamed in pieces
  * between other work. What is committed meanwhile waits behind it in the learner's queue. */
@@ -233,6 +235,23 @@ static void sync_from_history(struct zab_leader *leader, struct fx *fx, struct z
     sync_finish(leader, fx, peer);
 }
 
+/* Are the committed transactions in memory after `last` larger than the tree? */
+static bool sync_snap_is_cheaper(const struct zab_leader *leader, int64_t last)
+{
+    const struct history *history = leader->deps.history;
+    const uint64_t snap_bytes = image_estimate_bytes(*leader->deps.tree) + ZAB_SNAP_EXTRA_BYTES;
+    const struct history_txn *txn;
+    uint64_t diff_bytes = 0;
+
+    for (uint64_t i = history_after(history, last);
+         diff_bytes <= snap_bytes && (txn = history_at(history, i)) != nullptr &&
+         history_is_committed(history, i);
+         i++) {
+        diff_bytes += txn->bytes.len;
+    }
+    return diff_bytes > snap_bytes;
+}
+
 void zab_sync_begin(struct zab_leader *leader, struct fx *fx, struct zab_peer *peer,
                     uint64_t now_us)
 {
@@ -251,7 +270,7 @@ void zab_sync_begin(struct zab_leader *leader, struct fx *fx, struct zab_peer *p
         zab_peer_drop(leader, fx, peer, REASON_OBSERVER_AHEAD);
         return;
     }
-    if (leader->deps.config->force_snapshot_sync || zab_resync_is_due(leader, peer, now_us) ||
+    if (leader->deps.config->force_snapshot_sync || sync_snap_is_cheaper(leader, last) ||
         members_is_foreign_after(leader->deps.members, last)) {
         sync_snap(leader, fx, peer, now_us);
     } else if (!sync_admit(leader, fx, peer, false)) {

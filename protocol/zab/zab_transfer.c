@@ -2,8 +2,10 @@
  *
  * initLimit and syncLimit bound silence, not the length of a transfer. A learner cannot respond
  * before a snapshot or a long packet has arrived, so its deadline begins again when it takes output
- * that was waiting for it. The deadline of a new leader's phase does not, and its backlog goes to
- * files (zab_lag.c), so a learner that trickles harms only itself. */
+ * that was waiting for it. So does the deadline of a new leader, which gives up a slow voter only
+ * for another quorum (server_attempt.c). The backlog goes to files (zab_lag.c), so a learner that
+ * trickles harms only itself. */
+#include "base/minmax.h"
 #include "protocol/zab/zab_peer.h"
 
 void zab_peer_send(struct zab_peer *peer, struct fx *fx, const struct bytes *out)
@@ -28,12 +30,15 @@ uint64_t zab_peer_patience_us(const struct zab_leader *leader, const struct zab_
            (uint64_t)(synced ? config->sync_ticks : config->init_ticks);
 }
 
-void zab_peer_on_progress(const struct zab_leader *leader, struct zab_peer *peer, uint64_t now_us)
+void zab_peer_on_progress(struct zab_leader *leader, struct zab_peer *peer, uint64_t now_us)
 {
     uint64_t deadline_us = now_us + zab_peer_patience_us(leader, peer);
 
     if (deadline_us > peer->deadline_us) {
         peer->deadline_us = deadline_us;
+    }
+    if (leader->phase == LEADER_SYNC && (peer->bits.committed != 0 || peer->bits.seen != 0)) {
+        leader->phase_deadline_us = MAX(leader->phase_deadline_us, deadline_us);
     }
     /* A follower that answers pings and still sends no ACK waits for its disk, not for the link. */
     if (now_us - peer->heard_us > config_us(leader->deps.config->tick_ms)) {

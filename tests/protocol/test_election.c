@@ -524,7 +524,7 @@ START_TEST(test_a_chatterbox_cannot_postpone_for_ever)
 }
 END_TEST
 
-START_TEST(test_waits_double_from_200_ms_to_60_s)
+START_TEST(test_waits_double_from_200_ms_to_2_s)
 {
     uint64_t wait_ms = 200;
     uint64_t at_us = 0;
@@ -535,9 +535,9 @@ START_TEST(test_waits_double_from_200_ms_to_60_s)
         at_us += wait_ms * MS;
         ck_assert(election_wake_us(&cluster.servers[1].election) == at_us);
         cluster_run(&cluster, at_us - cluster.now_us);
-        wait_ms = MIN(2 * wait_ms, 60000);
+        wait_ms = MIN(2 * wait_ms, 2000);
     }
-    ck_assert(wait_ms == 60000);
+    ck_assert(wait_ms == 2000);
     ck_assert(cluster.mail_sequence == 2 * 16); /* to two others */
     cluster_close(&cluster);
 }
@@ -901,7 +901,7 @@ END_TEST
 
 /* The wait for new voters belongs to a proposal. An observer has none after a new round begins with
  * a vote that cannot win. */
-START_TEST(test_an_observer_without_a_proposal_does_not_decide)
+START_TEST(test_a_non_member_without_a_proposal_does_not_decide)
 {
     struct mem_heap heap;
     struct membership old;
@@ -921,11 +921,11 @@ START_TEST(test_an_observer_without_a_proposal_does_not_decide)
     fx_init(&fx, &heap.mem);
     ck_assert(membership_parse(&old, &heap.mem,
                                span_text("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n"
-                                         "server.4=d:1:2:observer\ngroup.1=1:2:3\nweight.3=0"),
+                                         "group.1=1:2:3\nweight.3=0"),
                                &error) == ERR_OK);
     ck_assert(membership_parse(&new, &heap.mem,
                                span_text("server.1=a:1:2\nserver.5=e:1:2\nserver.6=f:1:2\n"
-                                         "server.4=d:1:2:observer\nversion=100000005"),
+                                         "version=100000005"),
                                &error) == ERR_OK);
     ck_assert(election_init(&election, &heap.mem, &(struct ensemble){&old, &new}, 4) == ERR_OK);
     election_start(&election, &fx, 0, &(struct vote){.leader = 4, .zxid = 5, .epoch = 1});
@@ -975,7 +975,7 @@ Suite *suite_election(void)
     tcase_add_test(tcase, test_settles_for_200_ms_without_a_better_vote);
     tcase_add_loop_test(tcase, test_a_supporter_that_follows_another_leader_no_longer_counts, 0, 2);
     tcase_add_test(tcase, test_a_chatterbox_cannot_postpone_for_ever);
-    tcase_add_test(tcase, test_waits_double_from_200_ms_to_60_s);
+    tcase_add_test(tcase, test_waits_double_from_200_ms_to_2_s);
     tcase_add_test(tcase, test_lost_messages_are_sent_again);
     tcase_add_test(tcase, test_who_repeats_a_worse_vote_is_told_again);
     tcase_add_test(tcase, test_two_of_five_elect_nobody);
@@ -990,7 +990,7 @@ Suite *suite_election(void)
     tcase_add_test(tcase, test_two_memberships_need_both_quorums);
     tcase_add_test(tcase, test_a_new_voter_wins_by_its_history_alone);
     tcase_add_test(tcase, test_a_joining_voter_withdraws_only_with_another_joining_voter);
-    tcase_add_test(tcase, test_an_observer_without_a_proposal_does_not_decide);
+    tcase_add_test(tcase, test_a_non_member_without_a_proposal_does_not_decide);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -245,7 +245,7 @@ START_TEST(test_progress_does_not_excuse_a_stalled_disk)
 }
 END_TEST
 
-START_TEST(test_a_trickling_learner_does_not_hold_up_a_new_leader)
+START_TEST(test_a_new_leader_waits_while_a_transfer_makes_progress)
 {
     bench_open(&bench, 3, 3, 2);
     zab_leader_start(&bench.leader, &bench.fx, bench.now_us, 2);
@@ -253,8 +253,12 @@ START_TEST(test_a_trickling_learner_does_not_hold_up_a_new_leader)
     bench_say_info(&bench, SLOW, 1, 0);
     bench_say_ackepoch(&bench, SLOW, 0, 0);
 
-    for (int64_t i = 0; i < 2 * bench.config.init_ticks; i++) {
+    for (int64_t i = 0; i < 6 * bench.config.init_ticks; i++) {
         report(SLOW, 1000000, true);
+        pass_half_tick();
+    }
+    ck_assert_int_eq(bench.leader.phase, LEADER_SYNC);
+    for (int64_t i = 0; i < 2 * bench.config.init_ticks; i++) {
         pass_half_tick();
     }
 
@@ -316,7 +320,7 @@ Suite *suite_zab_link(void)
     tcase_add_test(tcase, test_learners_leave_room_for_the_syncs_of_the_leader);
     tcase_add_test(tcase, test_a_long_transfer_lasts_until_it_stalls);
     tcase_add_test(tcase, test_progress_does_not_excuse_a_stalled_disk);
-    tcase_add_test(tcase, test_a_trickling_learner_does_not_hold_up_a_new_leader);
+    tcase_add_test(tcase, test_a_new_leader_waits_while_a_transfer_makes_progress);
     tcase_add_loop_test(tcase, test_an_incomplete_packet_counts_only_while_it_grows, 0, 2);
     tcase_add_loop_test(tcase, test_a_link_gets_more_at_a_time_only_while_it_is_fast, 0, 2);
     suite_add_tcase(suite, tcase);

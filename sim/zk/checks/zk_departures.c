@@ -27,6 +27,7 @@ enum least_wait {
     INIT_IN_PHASE,
     SYNC_IN_PHASE,
     QUORUM_DEADLINE,
+    PATIENCE,
     OWN_SILENCE
 };
 
@@ -45,10 +46,10 @@ static const struct departure {
     {REASON_LEADER_DISK_STALLED, LEADER_ESTABLISHED, SYNC_IN_PHASE},
     {REASON_ZXID_ROLLOVER, LEADER_ESTABLISHED, AT_ONCE},
     {REASON_LEADER_REFUSES, LEARNER_ELECTED, AT_ONCE},
-    {REASON_LEADER_CONNECT_TIMEOUT, LEARNER_ELECTED, AT_ONCE},
+    {REASON_LEADER_CONNECT_TIMEOUT, LEARNER_ELECTED, PATIENCE},
     {REASON_LEADER_DOWN, LEARNER_ELECTED, AT_ONCE},
     {REASON_LEADER_CHANGED_VOTE, LEARNER_ELECTED, AT_ONCE},
-    {REASON_LEADER_LOOKING, LEARNER_ELECTED, AT_ONCE},
+    {REASON_LEADER_LOOKING, LEARNER_ANY, AT_ONCE},
     {REASON_LEADER_EPOCH_LOWER, LEARNER_ELECTED, AT_ONCE},
     {REASON_LEADER_CLOSED, LEARNER_ANY, AT_ONCE},
     {REASON_OBSERVER_MASTER_CLOSED, LEARNER_ANY, AT_ONCE},
@@ -123,6 +124,8 @@ static uint64_t earliest_us(const struct departures_server *own, const struct co
                    ? UINT64_MAX
                    : own->role_us + MIN(init_us, config_us(MAX(config->leader_epoch_wait_ms,
                                                                config->settle_ms)));
+    case PATIENCE:
+        return own->role_us + config_patience_us(config, config->connect_ticks, 0);
     case OWN_SILENCE:
         return own->phase_us + config_leader_silence_us(config);
     }

@@ -153,7 +153,7 @@ static void on_send(struct zk_run *zk, const struct sim_event *event)
 /* ---- counting ---- */
 
 /* The vote of `sid` in the server's round, if that is its last notification and the server has read
- * it during this round. Otherwise NULL. */
+ * it during this round, and does not pass over its candidate. Otherwise NULL. */
 static const struct vote *find_vote(const struct zk_inspection *inspection, int64_t sid)
 {
     const struct zk_run *zk = inspection->zk;
@@ -169,6 +169,7 @@ static const struct vote *find_vote(const struct zk_inspection *inspection, int6
     notice = notice_of(zk, from, inspection->process);
     if (notice->state != VOTE_LOOKING || notice->vote.zxid < 0 ||
         notice->vote.round != inspection->server->election.round ||
+        election_is_passed_over(&inspection->server->election, notice->vote.leader) ||
         notice->sent_us <= MAX(server_of(zk, inspection->process)->round_us, inflow.dialed_us) ||
         notice->conn != inflow.peer_conn || inflow.taken != inflow.sent || !inflow.peer_open ||
         !zk_inspect_is_intact(inspection, peer->conn)) {

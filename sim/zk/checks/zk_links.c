@@ -351,19 +351,42 @@ void zk_links_inspect(const struct zk_inspection *inspection)
 
 /* ---- the choice of a synchronisation ---- */
 
-/* A needless snapshot is correct, but takes minutes with a large tree. */
+/* The size of the committed transactions in memory that a learner at `last` lacks. */
+static uint64_t missing_bytes(const struct history *history, int64_t last)
+{
+    uint64_t bytes = 0;
+
+    for (uint64_t i = history_after(history, last);
+         history_at(history, i) != nullptr && history_is_committed(history, i); i++) {
+        bytes += history_at(history, i)->bytes.len;
+    }
+    return bytes;
+}
+
+/* Either choice is correct, but the wrong one can take minutes. The step may go on to commit and
+ * apply more, so only a clear difference counts. */
 static void on_sync_choice(struct zk_run *zk, uint32_t process, const struct effect *effect)
 {
     struct zk_inspection inspection;
+    const struct server *server;
+    uint64_t diff_bytes;
+    uint64_t snap_bytes;
 
-    if (effect->b == SYNC_SNAP && zk_inspect_begin(zk, process, ZK_CHECK_STRUCTURES, &inspection)) {
-        const struct server *server = inspection.server;
-
+    if (!zk_inspect_begin(zk, process, ZK_CHECK_STRUCTURES, &inspection) ||
+        inspection.server->tree == nullptr ||
+        history_find(&inspection.server->history, (int64_t)effect->c) == nullptr) {
+        return;
+    }
+    server = inspection.server;
+    diff_bytes = missing_bytes(&server->history, (int64_t)effect->c);
+    snap_bytes = image_estimate_bytes(server->tree) + ZAB_SNAP_EXTRA_BYTES;
+    if (effect->b == SYNC_SNAP) {
         zk_inspect_require(&inspection,
-                           server->config.force_snapshot_sync ||
-                               server->leader.resync.until_us > server->metrics.now_us ||
-                               history_find(&server->history, (int64_t)effect->c) == NULL,
-                           "sends a snapshot to a learner whose last transaction it has in memory");
+                           server->config.force_snapshot_sync || 2 * diff_bytes > snap_bytes,
+                           "sends a snapshot instead of a few transactions that it has in memory");
+    } else {
+        zk_inspect_require(&inspection, diff_bytes < 2 * snap_bytes,
+                           "sends transactions that are much larger than a snapshot");
     }
 }
 

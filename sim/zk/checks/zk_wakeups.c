@@ -5,6 +5,7 @@
  * needed. On a quiet server, either one would stop a client or an election. */
 #include "base/array.h"
 #include "protocol/connections/connection.h"
+#include "protocol/election/election_table.h"
 #include "protocol/election/peers_table.h"
 #include "protocol/store/store_state.h"
 #include "protocol/zab/zab_peer.h"
@@ -64,6 +65,11 @@ static void inspect_election(const struct zk_inspection *inspection)
          "the repetition of its vote"},
         {looks && settles, election->settle_at_us, election->timing.settle_us,
          "the end of its election"},
+        {looks && !settles, election_pass_ends_us(election), UNLIMITED,
+         "the candidates that it passes over"},
+        {server_attempt_wake_us(server) != WAKE_NEVER, server->attempt.due_us,
+         ticks_us(server, server->config.init_ticks),
+         "the announcement that its attempt is overdue"},
         {looks, election->grace_until_us, UNLIMITED, "the end of its wait for new voters"},
         {peers->waiting_count > 0, peers->waiting[0].until_us, peers->settings.opening_us,
          "the timeout of an opening message"},
@@ -109,7 +115,8 @@ static void inspect_leader(const struct zk_inspection *inspection, const struct 
                            peer->deadline_us <= server->metrics.now_us + patience_us(server),
                            "will wait too long for a learner");
         zk_inspect_require(inspection,
-                           peer->deadline_us + ticks_us(server, 1) > server->metrics.now_us,
+                           (prepares && peer->phase == ZAB_PEER_READY) ||
+                               peer->deadline_us + ticks_us(server, 1) > server->metrics.now_us,
                            "keeps a learner after its timeout");
     }
 }

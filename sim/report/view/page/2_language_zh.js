@@ -131,7 +131,8 @@ const ZH_CODES = {
     'client-closed': '客户端已关闭连接', 'client-idle': '客户端在会话超时时间内没有发送任何消息', 'client-reconnected': '同一会话建立了新的连接',
     'heartbeats-unconfirmed': '客户端的心跳未能及时得到确认', 'no-leader': '服务器未能及时加入领导者', 'cut-off': '服务器无法重新连上领导者',
     'synced-by-snap': '领导者的快照替换了服务器的节点树', 'synced-by-trunc': '领导者截断了可能与该客户端有关的事务',
-    'voter-left': '未能及时连上多数派', connecting: '正在连接', connected: '已连接到', expired: '得知会话已过期', closed: '关闭会话',
+    'voter-left': '未能及时连上多数派', 'other-quorum-waits': '同步耗时过长，其他服务器可以组成法定人数',
+    connecting: '正在连接', connected: '已连接到', expired: '得知会话已过期', closed: '关闭会话',
     held: '持有', released: '释放', 'in-doubt': '可能失去', lost: '失去',
 };
 
