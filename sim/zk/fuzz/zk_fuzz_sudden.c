@@ -1,5 +1,5 @@
 /* zk_fuzz_sudden.c - the sudden ending: in the middle of the faults, all servers outside one quorum
- * freeze. Only that quorum is repaired, and it must serve within a fixed time.
+ * fail for good. Only that quorum is repaired, and it must serve within a fixed time.
  *
  * The other endings first let everything heal, and then wait for as long as a backlog shrinks. So
  * they accept an outage that grows with the past, and one that a spare server ends.
@@ -9,7 +9,9 @@
 #include "base/text.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
-#define INIT_TICKS      10u   /* initLimit, which no such world sets */
+#define INIT_TICKS      10u /* initLimit, which no such world sets */
+#define PATIENCE_TICKS  5u
+#define PATIENCE_MS     10000u
 #define SHUTDOWN_MS     3000u /* until a server that was told to stop has exited */
 #define SUPERVISOR_MS   500u
 #define RECOVERY_FSYNCS 48u /* two attempts to install a snapshot (protocol/zab/zab_resync.c) */
@@ -152,11 +154,16 @@ static void name_servers(const struct fuzz *fuzz, uint64_t servers, struct text 
 /* ---- the deadline ---- */
 
 /* No term depends on how long the faults have lasted, or on how much was written meanwhile. */
-static uint64_t deadline_ms(const struct fuzz *fuzz, const struct fuzz_pace *pace)
+static uint64_t deadline_ms(const struct fuzz *fuzz, const struct fuzz_pace *pace,
+                            uint64_t meddlers)
 {
-    /* The servers leave a silent leader, and may then wait for one that froze as it was elected.
-     * An attempt that began during the faults can fail in the same way. */
-    const uint64_t attempts_ms = 2 * (fuzz->sync_ticks + INIT_TICKS) * fuzz->tick_ms;
+    /* docs/reference/guarantees.md, "A connected quorum serves". Servers that have frozen cost only
+     * one attempt together. One that began during the faults may have doubled up to initLimit. */
+    const uint64_t patience_ms =
+        MIN(MAX(PATIENCE_MS, PATIENCE_TICKS * fuzz->tick_ms), INIT_TICKS * fuzz->tick_ms);
+    const uint64_t attempts_ms =
+        (fuzz->sync_ticks + INIT_TICKS) * fuzz->tick_ms +
+        MAX(meddlers, 1) * (fuzz->sync_ticks * fuzz->tick_ms + patience_ms);
     /* A dead connection is replaced after three votes, and a dial may be under way. */
     const uint64_t election_ms = number_of(fuzz, "terrarium.electionSilenceMs", 0) +
                                  number_of(fuzz, "cnxTimeout", 0) +
@@ -193,6 +200,43 @@ static void put_freeze(struct fuzz *fuzz, uint64_t server)
     fuzz->out = section;
 }
 
+/* The server still runs and may win elections, but the quorum cannot follow it. Its election port
+ * fails only if it cannot follow either. Otherwise a part of the quorum might serve with it, and
+ * the rest would rightly stay outside. */
+static void put_meddler(struct fuzz *fuzz, uint64_t server)
+{
+    static const char *const faults[] = {
+        "at +0s    cut {<target>} -> s#\n",
+        "at +0s    cut s# -> {<target>}\n",
+        "at +0s    firewall {<target>} -> s# 2888[| refuse]\n",
+        ("at +0s    firewall {<target>} -> s# 2888[| refuse]\n"
+         "          firewall s# -> {<target>} 2888[| refuse| trickle=1| trickle=20]\n"),
+        ("at +0s    firewall {<target>} <-> s# 2888[| refuse]\n"
+         "          firewall {<target>} -> s# 3888[| refuse| trickle=1]\n"),
+        ("at +0s    firewall {<target>} <-> s# 2888[| refuse]\n"
+         "          firewall s# -> {<target>} 3888[| refuse| trickle=1]\n"),
+    };
+    struct bytes *section;
+
+    fuzz_allow(fuzz, BIT(CUT));
+    section = fuzz_begin_kind(fuzz, KIND_CUT);
+    fuzz_print(fuzz, FUZZ_PICK(fuzz, faults), server, server);
+    fuzz->out = section;
+}
+
+/* Apache's servers would wait for a meddler for ever. */
+static uint64_t draw_meddlers(struct fuzz *fuzz, uint64_t quorum)
+{
+    uint64_t meddlers = 0;
+
+    for (uint64_t server = 1; server <= fuzz->voters && !fuzz->ask->traits.has_programs; server++) {
+        if ((quorum >> server & 1) == 0 && fuzz_one_in(fuzz, 2)) {
+            meddlers |= 1ull << server;
+        }
+    }
+    return meddlers;
+}
+
 /* New connections within the quorum work, but the old ones never carry data again, as behind a
  * firewall that has lost its state. */
 static void put_dead_connections(struct fuzz *fuzz)
@@ -206,7 +250,7 @@ static void put_dead_connections(struct fuzz *fuzz)
 }
 
 /* The scene's target is the quorum. */
-static void put_repairs(struct fuzz *fuzz, uint64_t quorum, uint64_t at_ms)
+static void put_repairs(struct fuzz *fuzz, uint64_t quorum, uint64_t meddlers, uint64_t at_ms)
 {
     fuzz_enter(fuzz, WORLD_REPAIRS);
     fuzz_print(fuzz, "at end by #ms heal\n", at_ms);
@@ -214,7 +258,9 @@ static void put_repairs(struct fuzz *fuzz, uint64_t quorum, uint64_t at_ms)
         fuzz_put_first_synchronisation(fuzz, fuzz->scene.target);
     }
     for (uint64_t server = 1; server <= fuzz_servers(fuzz); server++) {
-        if ((quorum >> server & 1) == 0) {
+        if ((meddlers >> server & 1) != 0) {
+            put_meddler(fuzz, server);
+        } else if ((quorum >> server & 1) == 0) {
             put_freeze(fuzz, server);
         }
     }
@@ -258,6 +304,7 @@ void fuzz_write_sudden_end(struct fuzz *fuzz, const struct fuzz_pace *pace, uint
     char buffer[64];
     struct text names;
     uint64_t quorum;
+    uint64_t meddlers;
 
     ENSURE(fuzz->joiners == 0 && fuzz->liar == 0);
     random_part_enter(&fuzz->draws, PART_SUDDEN);
@@ -270,7 +317,8 @@ void fuzz_write_sudden_end(struct fuzz *fuzz, const struct fuzz_pace *pace, uint
     text_init(&names, buffer, sizeof(buffer));
     name_servers(fuzz, quorum, &names);
     fuzz->scene.target = buffer;
-    put_repairs(fuzz, quorum, at_ms);
-    put_expectations(fuzz, deadline_ms(fuzz, pace));
+    meddlers = draw_meddlers(fuzz, quorum);
+    put_repairs(fuzz, quorum, meddlers, at_ms);
+    put_expectations(fuzz, deadline_ms(fuzz, pace, (uint64_t)__builtin_popcountll(meddlers)));
     fuzz->scene.target = NULL;
 }

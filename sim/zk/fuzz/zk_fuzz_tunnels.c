@@ -1,4 +1,4 @@
-/* zk_fuzz_tunnels.c - links that lead through proxies, or that begin with a handshake. */
+/* zk_fuzz_tunnels.c - links that lead through proxies or firewalls, or begin with a handshake. */
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #define HANDSHAKE_MOST UINT64_C(4) /* round trips, as in the lines below */
@@ -23,6 +23,11 @@ static const char *const passing[] = {
     "proxy everyone -> all for [500..10000]ms",
     "proxy <link> for [100..8000]ms",
     "handshake <link> [1..4] for [500..10000]ms",
+    "firewall <link> [2888|3888] for [100..15000]ms",
+    "firewall all -> <server> [2888|3888] for [100..15000]ms",
+    "firewall all -> <server> [2888|3888] refuse for [100..15000]ms",
+    "firewall <server> -> all [2888|3888] refuse for [100..15000]ms",
+    "firewall <server> <-> all [2888|3888] trickle=[1..20] for [100..15000]ms",
 };
 
 static void put_lasting(struct fuzz *fuzz)
