@@ -37,6 +37,12 @@ foreach(start election restart hand-over reconfig)
   terrarium_test(failover.triples.${start} long 600 COMMAND build/tests/failover_search --faults 3 --seconds 600 ${start})
 endforeach()
 
+# --- the search of lasting faults ---
+# The family five-voters is a measurement, because a few of its patterns exceed the bound.
+set(availability ${python} -B tests/availability/search.py build/terrarium same-links different-links behaviours empty-member observers)
+terrarium_test(availability.sample simulation 10 COMMAND ${availability} --sample 300)
+terrarium_test(long.availability long 700 COMMAND ${availability})
+
 # --- scenarios and mutants ---
 terrarium_test(scenarios.released simulation 5 COMMAND tests/cli/released_scenarios.sh build/terrarium ${previous})
 terrarium_test(scenarios.released.long seeds 30 COMMAND ${long} tests/cli/released_scenarios.sh build/terrarium ${previous})
