@@ -32,7 +32,7 @@ static const struct pipe_trace *last_line(const struct pipe *pipe, enum turned_a
     for (uint32_t i = pipe->trace_event_count; i-- > 0;) {
         if (pipe->trace_events[i].kind == TRACE_TURNED_AWAY) {
             ck_assert_uint_eq(pipe->trace_events[i].a, why);
-            ck_assert_uint_ge(metrics.counters[METRIC_TURNED_AWAY + why], 1);
+            ck_assert_uint_ge(metrics.counters[METRIC_TURNED_AWAY + (uint32_t)why], 1);
             return &pipe->trace_events[i];
         }
     }
@@ -137,7 +137,7 @@ START_TEST(test_one_line_a_minute_for_each_reason_and_host)
     knock(pipe, 1);
     ck_assert_uint_eq(count_lines(pipe), 3);
     ck_assert_uint_eq(last_line(pipe, AWAY_HTTP)->c, 99);
-    ck_assert_uint_eq(metrics.counters[METRIC_TURNED_AWAY + AWAY_HTTP], 102);
+    ck_assert_uint_eq(metrics.counters[METRIC_TURNED_AWAY + (uint32_t)AWAY_HTTP], 102);
     pipe_drop(pipe);
 }
 END_TEST
