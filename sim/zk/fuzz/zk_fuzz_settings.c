@@ -20,7 +20,7 @@ static const struct {
     /* the first OBSERVER_SETTINGS rows are for observers */
     {RECOVERS | NEEDS_OBSERVER | VISIBLE, "observerMasterPort=2889"},
     {NEEDS_OBSERVER | VISIBLE, "observerMasterPort=2889\nobserver.reconnectDelayMs=[1..2000]"},
-    {RECOVERS | NEEDS_OBSERVER, "syncEnabled=false"},
+    {RECOVERS | NEEDS_OBSERVER | VISIBLE, "syncEnabled=false"},
     {NEEDS_ENSEMBLE | VISIBLE, "localSessionsEnabled=true"},
     /* listed twice, to double its probability */
     {RECOVERS | NEEDS_ENSEMBLE | VISIBLE,

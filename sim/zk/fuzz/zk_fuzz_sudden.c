@@ -202,8 +202,9 @@ static void put_freeze(struct fuzz *fuzz, uint64_t server)
 
 /* The server still runs and may win elections, but the quorum cannot follow it. Its election port
  * fails only if it cannot follow either. Otherwise a part of the quorum might serve with it, and
- * the rest would rightly stay outside. */
-static void put_meddler(struct fuzz *fuzz, uint64_t server)
+ * the rest would rightly stay outside. Nor may it follow if a member has a narrow link, because
+ * the leader would commit without that member, which then rightly keeps its backlog. */
+static void put_meddler(struct fuzz *fuzz, const struct fuzz_pace *pace, uint64_t server)
 {
     static const char *const faults[] = {
         "at +0s    cut {<target>} -> s#\n",
@@ -221,6 +222,9 @@ static void put_meddler(struct fuzz *fuzz, uint64_t server)
     fuzz_allow(fuzz, BIT(CUT));
     section = fuzz_begin_kind(fuzz, KIND_CUT);
     fuzz_print(fuzz, FUZZ_PICK(fuzz, faults), server, server);
+    if (pace->narrow_server != 0) {
+        fuzz_print(fuzz, "          firewall s# -> {<target>} 2888\n", server);
+    }
     fuzz->out = section;
 }
 
@@ -250,7 +254,8 @@ static void put_dead_connections(struct fuzz *fuzz)
 }
 
 /* The scene's target is the quorum. */
-static void put_repairs(struct fuzz *fuzz, uint64_t quorum, uint64_t meddlers, uint64_t at_ms)
+static void put_repairs(struct fuzz *fuzz, const struct fuzz_pace *pace, uint64_t quorum,
+                        uint64_t meddlers, uint64_t at_ms)
 {
     fuzz_enter(fuzz, WORLD_REPAIRS);
     fuzz_print(fuzz, "at end by #ms heal\n", at_ms);
@@ -259,7 +264,7 @@ static void put_repairs(struct fuzz *fuzz, uint64_t quorum, uint64_t meddlers, u
     }
     for (uint64_t server = 1; server <= fuzz_servers(fuzz); server++) {
         if ((meddlers >> server & 1) != 0) {
-            put_meddler(fuzz, server);
+            put_meddler(fuzz, pace, server);
         } else if ((quorum >> server & 1) == 0) {
             put_freeze(fuzz, server);
         }
@@ -318,7 +323,7 @@ void fuzz_write_sudden_end(struct fuzz *fuzz, const struct fuzz_pace *pace, uint
     name_servers(fuzz, quorum, &names);
     fuzz->scene.target = buffer;
     meddlers = draw_meddlers(fuzz, quorum);
-    put_repairs(fuzz, quorum, meddlers, at_ms);
+    put_repairs(fuzz, pace, quorum, meddlers, at_ms);
     put_expectations(fuzz, deadline_ms(fuzz, pace, (uint64_t)__builtin_popcountll(meddlers)));
     fuzz->scene.target = NULL;
 }
