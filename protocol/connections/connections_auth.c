@@ -10,7 +10,7 @@
 
 /* Of the ids of any client. It has room for the longest id, and for the most ids of usual
  * length. */
-constexpr size_t AUTH_BYTES_MAX = 2 * WIRE_ID_MAX;
+constexpr size_t AUTH_BYTES_MAX = 2 * (size_t)WIRE_ID_MAX;
 
 struct wire_vector conn_auth_ids(const struct connection *connection)
 {

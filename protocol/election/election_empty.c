@@ -124,10 +124,10 @@ bool election_needs_round(const struct election *election)
 /* A wait that lasts is logged once a minute, and not with each resend. */
 static bool election_is_due_to_log(const struct election *election, uint64_t now_us)
 {
-    constexpr uint64_t minute_us = 60'000'000;
+    constexpr uint64_t MINUTE_US = 60'000'000;
 
     return election->wait_us < election->timing.resend_max_us ||
-           (now_us - election->started_us) % minute_us < election->wait_us + election->wait_us / 2;
+           (now_us - election->started_us) % MINUTE_US < election->wait_us + election->wait_us / 2;
 }
 
 void election_trace_unheard(const struct election *election, struct fx *fx, uint64_t now_us)

@@ -9,7 +9,7 @@
 #include "tree/tree.h"
 
 /* A snapshot costs the learner further fsyncs and its clients, which counts as so many bytes. */
-constexpr uint64_t ZAB_SNAP_EXTRA_BYTES = 128 * 1024;
+constexpr uint64_t ZAB_SNAP_EXTRA_BYTES = UINT64_C(128) * 1024;
 
 /* So many bytes of proposals have reached a follower's disk in so much time. */
 struct zab_pace {
