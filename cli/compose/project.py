@@ -74,7 +74,7 @@ def list_files(name: str, cluster: Cluster, starters: Path) -> dict[str, str]:
     if cluster.workload == HTTP or (cluster.workload == 'tests' and cluster.front and cluster.front.has_stores):
         files['Makefile'] = files['Makefile'].replace(ALL_FAULTS, APPLICATION_FAULTS)
     files['.gitignore'] = f'/images\n/{private.FOLDER}/\n' + starter('.gitignore')
-    files[WORKFLOW] = starter(WORKFLOW).replace(' make python3', ' make python3 curl skopeo umoci').replace(
+    files[WORKFLOW] = starter(WORKFLOW).replace(' make python3', ' make python3 skopeo umoci').replace(
         'Build or install your servers here.', 'If no registry has your images, get their archives here.\n'
         '      # If images.json lists "secrets", add variables of those names to `env` above. Test values will do.')
     files['README.md'] = own('readme.txt').replace('PROJECT', name)

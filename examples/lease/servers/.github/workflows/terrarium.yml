@@ -19,11 +19,13 @@ jobs:
       image: debian:12
       options: --init --security-opt seccomp=unconfined --security-opt apparmor=unconfined --cap-add SYS_ADMIN
     steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git make python3
+      - uses: mamba-org/setup-micromamba@v2 # Debian's compiler is too old for Terrarium
       - name: Build Terrarium
         run: |
-          apt-get update && apt-get install -y --no-install-recommends ca-certificates git make python3
           git clone --depth 1 -- "${TERRARIUM_GIT_URL:?set it in .github/workflows/terrarium.yml}" /opt/terrarium
-          /opt/terrarium/dev build
+          /opt/terrarium/tools/install_toolchain /opt/toolchain
+          PATH=/opt/toolchain/bin:$PATH /opt/terrarium/dev build
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
