@@ -13,7 +13,7 @@ from support.raw_client import connect_request
 
 EC = 'ec -pkeyopt ec_paramgen_curve:P-256'
 LOOPBACK = 'subjectAltName=IP:127.0.0.1'
-AUTHORITY = 'basicConstraints=critical,CA:TRUE'
+AUTHORITY = 'basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign,cRLSign'  # Python requires both
 warnings.simplefilter('ignore', DeprecationWarning)  # one client offers TLS 1.1 on purpose
 
 
