@@ -48,6 +48,7 @@ BUILT_IN = {
     'no-role': READY + 'at +0s crash observer 1; at +1s',
     'no-role-at-start': 'cluster zookeeper; disk leader sync=1ms; run 1s',
     'no-seed': READY + 'fuzz crash=1..2; run 1s',
+    'no-streams': 'cluster paxos; byz all on any flood 3; run 1s',
     'no-subject': READY + 'never expect observer 1 is down',
     'no-threads': READY + 'at +0s stall-threads L; at +1s',
     'no-time': 'cluster zookeeper; fuzz seeds=1..1 crash=1..2 from=5s to=2s; run 9s',
