@@ -12,7 +12,7 @@ configure() { # LIBRAFT GCC
     printf 'Name: raft\nDescription: stand-in\nVersion: %s\n' "$1" >"$work/raft.pc"
     echo "set(CMAKE_C_COMPILER_VERSION $2)" >"$work/compiler.cmake"
     PKG_CONFIG_PATH=$work cmake -S "$source" --preset release -B "$work/$1" -DTERRARIUM_TESTS=OFF -DTERRARIUM_LEAN=ON \
-        -DTERRARIUM_RAFT_ARCHIVE="$work/libraft.a" -DCMAKE_PROJECT_INCLUDE="$work/compiler.cmake" >/dev/null
+        -DTERRARIUM_RAFT_ARCHIVE="$work/libraft.a" -DCMAKE_PROJECT_INCLUDE="$work/compiler.cmake" >/dev/null || return
     cp "$work/$1/compile_commands.json" "$work/commands"
 }
 
