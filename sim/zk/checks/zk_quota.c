@@ -186,6 +186,9 @@ static uint64_t count_most_nodes(const struct server_view *view, int64_t zxid)
     const struct history_txn *txn;
     uint64_t count = tree_node_count(view->tree);
 
+    if (view->history == nullptr) {
+        return count; /* an unmodified server shows only its tree */
+    }
     for (uint64_t i = history_after(view->history, tree_zxid(view->tree));
          (txn = history_at(view->history, i)) != nullptr && txn->zxid < zxid; i++) {
         count +=
