@@ -58,7 +58,7 @@ def reasons_in(value):
 
 
 def new_path(name):
-    return Path(tempfile.mkdtemp(dir='.'), name)
+    return Path(Path(tempfile.mkdtemp(dir='.')).name, name)
 
 
 def bft_guest(flaws):
