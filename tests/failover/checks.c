@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-/* Less than syncLimit and initLimit, so a run fails if it has to wait for either. */
-#define CONVERGENCE_S     9u
+/* A run fails if it has to wait for syncLimit or initLimit, or until an attempt is overdue. */
+#define CONVERGENCE_S     7u
 #define INSTANT_STEPS_MAX 2000u
 
 static bool has_write(const struct server_view *view, const struct write *write)
