@@ -118,6 +118,7 @@ struct election {
     uint64_t started_us;    /* of the election under way */
     uint64_t duration_us;   /* of the last finished one */
     uint64_t attempts;      /* failed elections since this server last served */
+    bool spins;             /* several have failed, and the last one at once */
     uint64_t rounds_joined; /* how often a higher round of others was adopted */
 };
 
@@ -181,7 +182,8 @@ bool election_replay_early(struct election *election, struct fx *fx, uint64_t no
 void election_on_notification(struct election *election, struct fx *fx, uint64_t now_us,
                               int64_t from, const struct wire_vote *notice);
 /* While settling: end the election at once when no better vote can come. That is so when every
- * voter has sent the vote that a quorum agrees on, or cannot be reached (`absent`). */
+ * voter has sent the vote that a quorum agrees on, or cannot be reached (`absent`). Such a voter
+ * may still reach the others and sway their votes, so a server that `spins` waits in any case. */
 void election_try_early(struct election *election, struct fx *fx, uint64_t now_us,
                         bool (*absent)(void *context, int64_t sid), void *context);
 /* Is a quorum of voters, this server included, looking for a leader in this round? */
