@@ -10,12 +10,14 @@ mkdir -p "$work/clone/build" "$work/clone/new" "$work/clone/sdk/java" || exit 70
     sdk/go/terrasim "$work/clone") || exit 70
 cd "$work/clone" || exit 70
 git init -q
+git -c user.name=test -c user.email=test@terrarium.invalid commit -q --allow-empty -m release
 ln -s "$source/build/eslint" build/
 echo 'class Sdk {}' >sdk/java/Sdk.java
 
 finds() { # LINT FILE MESSAGE TEXT
     printf '%b\n' "$4" >"new/$2"
-    tools/lint "$1" >"$work/out" 2>&1 && complain "tools/lint $1 accepts $2"
+    # As in the gate, the second argument is the previous release.
+    tools/lint "$1" HEAD >"$work/out" 2>&1 && complain "tools/lint $1 accepts $2"
     { grep -q "new/$2" "$work/out" && grep -q "$3" "$work/out"; } || complain "tools/lint $1 misses the mistake in $2: $(cat "$work/out")"
     rm "new/$2"
 }
