@@ -148,7 +148,7 @@ def with_sdk(command, file):
 
 def go_sdk():
     Path('main.go').write_text(GO)
-    for words in ('mod', 'init', 'app'), ('get', 'github.com/antithesishq/antithesis-sdk-go@v0.4.3'), ('build',):
+    for words in ('mod', 'init', 'app'), ('get', 'github.com/antithesishq/antithesis-sdk-go@v0.9.0'), ('build',):
         execute('go', *words)
     with_sdk('./app', 'main.go')
 
@@ -156,7 +156,7 @@ def go_sdk():
 def python_sdk():
     Path('app.py').write_text(PYTHON_SDK)
     execute(PYTHON, '-m', 'venv', 'venv')
-    execute('venv/bin/pip', 'install', '--quiet', 'antithesis==0.1.18')
+    execute('venv/bin/pip', 'install', '--quiet', 'antithesis==0.4.0')
     with_sdk('venv/bin/python app.py', 'app.py')
 
 
@@ -164,7 +164,7 @@ def rust_sdk():
     os.makedirs('src')
     Path('src/main.rs').write_text(RUST)
     Path('Cargo.toml').write_text('[package]\nname = "app"\nversion = "0.1.0"\nedition = "2021"\n'
-                                  '[dependencies]\nantithesis_sdk = "0.2.5"\nserde_json = "1"\n')
+                                  '[dependencies]\nantithesis_sdk = "0.4.0"\nserde_json = "1"\n')
     execute('cargo', 'build', '--quiet', '--target-dir', 'target')
     with_sdk('target/debug/app', 'main.rs')
 

@@ -59,7 +59,7 @@ def assertions():
 
 def logrus():
     Path('main.go').write_text(LOGRUS)
-    for words in ('mod', 'init', 'app'), ('get', 'github.com/sirupsen/logrus@v1.9.3'), ('build', '-o', 'app'):
+    for words in ('mod', 'init', 'app'), ('get', 'github.com/sirupsen/logrus@v1.10.3'), ('build', '-o', 'app'):
         execute('go', *words)
     expect_text('both outputs', play('run 1s', './app'), '(?s)level=error msg=first.*level=error msg=second')
 
