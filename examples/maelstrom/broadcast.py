@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A node for Maelstrom's broadcast workload (docs/simulate/maelstrom.md).
 
 usage: broadcast.py [--no-retry]

@@ -16,5 +16,7 @@ ln -s /usr/bin/redis-check-rdb bin/redis-server
 # The tutorial for BFT servers builds CometBFT.
 ! go=$(command -v go) || ln -s "$go" bin/go
 
+python_folder=$(python3 -c 'import os, sys; print(os.path.dirname(sys.executable))')
+
 cd empty
-PATH=$work/bin:/usr/bin:/bin python3 "$source/tests/packaging/play_page.py" --any-numbers "$page"
+PATH=$work/bin:$python_folder:/usr/bin:/bin python3 "$source/tests/packaging/play_page.py" --any-numbers "$page"

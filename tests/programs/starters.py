@@ -3,18 +3,37 @@
 
 usage: starters.py PROGRAM [kazoo|curator|servers|padding|scripts|loop]
 """
+import importlib.util
 import os
 import resource
 import runpy
 import shutil
+import sys
+import tempfile
 import zlib
 from pathlib import Path
 
-from harness import DEBIAN_PYTHON, LONG, PROGRAM, execute, main
-from support.checks import ROOT, check, expect, expect_text
+from harness import LONG, PROGRAM, execute, main
+from support.checks import ROOT, cannot_run, check, expect, expect_text
 
 NOBODY = 65534
 USER = {'user': NOBODY, 'group': NOBODY, 'extra_groups': []} if os.geteuid() == 0 else {}
+ENVIRONMENT = tempfile.TemporaryDirectory(dir='/var/tmp')  # simulated programs have a /tmp of their own
+PYTHON = f'{ENVIRONMENT.name}/bin/python3'
+
+
+def make_environment():
+    """Copies kazoo to a new environment, because the user may be unable to read the one in the checkout."""
+    kazoo = importlib.util.find_spec('kazoo') or cannot_run('kazoo')
+    os.chmod(ENVIRONMENT.name, 0o755)
+    execute(os.path.realpath(sys.executable), '-m', 'venv', '--without-pip', ENVIRONMENT.name)
+    [packages] = Path(ENVIRONMENT.name).glob('lib/*/site-packages')
+    shutil.copytree(Path(kazoo.origin).parent, packages / 'kazoo')
+    try:
+        execute(PYTHON, '-c', '', **USER)
+    except PermissionError:
+        print(f'cannot run here: only root can start {os.path.realpath(PYTHON)}')
+        sys.exit(77)
 
 
 def shell(command, code=0):
@@ -24,7 +43,7 @@ def shell(command, code=0):
 
     before = cpu_seconds()
     jdk = Path(shutil.which('javac')).resolve().parent
-    environment = {'PATH': f'{Path("../prefix/bin").resolve()}:{jdk}:/usr/bin:/bin', 'PYTHON': DEBIAN_PYTHON}
+    environment = {'PATH': f'{Path("../prefix/bin").resolve()}:{ENVIRONMENT.name}/bin:{jdk}:/usr/bin:/bin'}
     return execute('sh', '-c', command, code=code, env=environment, **USER), cpu_seconds() - before
 
 
@@ -76,10 +95,10 @@ def redirection():
 
 
 def kazoo():
-    home, app = start('kazoo'), f'{DEBIAN_PYTHON} worker.py {{hosts}}'
+    home, app = start('kazoo'), f'{PYTHON} worker.py {{hosts}}'
     follow('kazoo', app, 200 if LONG else 4)
     output, _ = shell(f'cd worker && terrarium sim run scenarios/fenced.scn --program app="{app} --store store1" '
-                      f'--program store="{DEBIAN_PYTHON} store.py"', code=1)
+                      f'--program store="{PYTHON} store.py"', code=1)
     expect_text('a store that does not check tokens', output, 'store1 has printed 0 after store1 printed 1')
     Path('minute.scn').write_text(''.join(f'client c{i} program=app\n' for i in (1, 2, 3)) + 'run 60s\n')
     _, seconds = shell(f'cd worker && terrarium sim run ../minute.scn --program app="{app}"')
@@ -160,7 +179,7 @@ def loop():
     install('servers')
     shell('terrarium sim new db --service kv')
     Path('shims').mkdir()
-    Path('shims/python3').write_text(f'#!/bin/sh\n: >{Path.cwd()}/asked && exec {DEBIAN_PYTHON} "$@"\n')
+    Path('shims/python3').write_text(f'#!/bin/sh\n: >{Path.cwd()}/asked && exec {PYTHON} "$@"\n')
     Path('shims/python3').chmod(0o755)
     make = f'PATH={Path.cwd()}/shims:$PATH make -C db'
     output, _ = shell(f'{make} test', code=2)
@@ -171,4 +190,6 @@ def loop():
     os.chdir(home)
 
 
-main([redirection, kazoo, curator, servers, padding, scripts, loop])
+with ENVIRONMENT:
+    make_environment()
+    main([redirection, kazoo, curator, servers, padding, scripts, loop])

@@ -2,7 +2,7 @@
 # Prints what start scripts ask about their machine, in a form that is the same on every Linux. usage: FOLDER
 set -eu
 cd "$1"
-/usr/bin/python3 -ISc 'import socket, time
+python3 -ISc 'import socket, time
 listener = socket.create_server(("127.0.0.1", 0))
 print(listener.getsockname()[1], flush=True)
 time.sleep(20)' >port &
