@@ -129,7 +129,7 @@ def redis():
 
 def nats():
     folder = copy('nats')
-    execute('go', 'install', 'github.com/nats-io/nats-server/v2@v2.12.15',
+    execute('go', 'install', 'github.com/nats-io/nats-server/v2@v2.15.4',
             env={**os.environ, 'GOBIN': str(folder)})
     execute(PYTHON, '-m', 'venv', 'venv')
     execute('venv/bin/pip', 'install', '--quiet', '--target', folder / 'lib', 'nats-py==2.17.0')
