@@ -170,7 +170,8 @@ def mysql():
                                  ('read-committed', 'read-committed', ['lost update', 'G-single']),
                                  ('repeatable-read', 'read-committed', ['lost update']),
                                  ('serializable', 'serializable', [])):
-        output = fuzz(kept, 'mysql', '--program', f'client=transactions/client.py mariadb {own}', '--profile', 'quiet')
+        client = f'client={PYTHON} transactions/client.py mariadb {own}'
+        output = fuzz(kept, 'mysql', '--program', client, '--profile', 'quiet')
         for anomaly in anomalies:
             expect_text(own, output, f'allows.*{anomaly}')
 
