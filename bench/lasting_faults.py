@@ -178,9 +178,10 @@ class Trial:
             self.network.set_cuts(self.cuts())
 
     def hand_over(self) -> None:
+        identity = launcher.token(self.servers[self.pattern.leader].data) or {'Authorization': 'ip'}  # 0.9 has no token
         with self.network.inside(self.pattern.leader), contextlib.closing(
                 http.client.HTTPConnection('127.0.0.1', ADMIN_PORT, timeout=CAP_S)) as admin:
-            admin.request('POST', '/commands/hand_over', headers=launcher.token(self.servers[self.pattern.leader].data))
+            admin.request('POST', '/commands/hand_over', headers=identity)
             # The faults may have deposed the leader already (409), or may prevent the transfer (503).
             status = admin.getresponse().status
             check(status in (200, 409, 503), f'hand_over returned {status}')
