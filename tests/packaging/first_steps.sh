@@ -16,8 +16,8 @@ timed ./dev test
 suggested=$(./dev demo | sed -n 's/.* sim run //p')
 expect 1 VIOLATED build/terrarium sim run "$suggested"
 
-sudo apt-get install -y -qq --no-install-recommends python3-kazoo
-PATH=$PWD/build:$PATH
+PATH=$PWD/build:$PWD/build/python/bin:$PATH
+pip install --quiet --constraint requirements.txt kazoo
 cd "$work"
 terrarium sim new worker --client kazoo
 cd worker
