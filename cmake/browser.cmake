@@ -76,7 +76,7 @@ foreach(source ${sources})
   browser_object(${source} ${warnings})
 endforeach()
 foreach(name deflate inffast inflate inftrees trees)
-  browser_object(${CMAKE_SOURCE_DIR}/vendor/zlib/${name}.c -w -std=gnu17) # C23 has no old-style function definitions
+  browser_object(${CMAKE_SOURCE_DIR}/vendor/zlib/${name}.c -w)
 endforeach()
 set(archive ${CMAKE_BINARY_DIR}/libterrarium-browser.a)
 list(JOIN objects "\n" lines)

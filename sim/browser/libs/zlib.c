@@ -42,3 +42,8 @@ uLong crc32(uLong start, const Bytef *at, uInt len)
 {
     return at == Z_NULL ? 0 : libdeflate_crc32((uint32_t)start, at, len);
 }
+
+uLong crc32_z(uLong start, const Bytef *at, z_size_t len)
+{
+    return at == Z_NULL ? 0 : libdeflate_crc32((uint32_t)start, at, len);
+}
