@@ -34,7 +34,9 @@ def sim(command, *words, **options):
     A test of the evidence passes --strict, which comes later and therefore wins, or expects exit code 2.
     """
     explores = command in ('run', 'fuzz', 'explore', 'check') and options.get('code') != 2
-    return execute(PROGRAM, 'sim', command, *(['--no-strict'] if explores else []), *words, **options)
+    output = execute(PROGRAM, 'sim', command, *(['--no-strict'] if explores else []), *words, **options)
+    # A slow calibration reports its progress on stderr, which would become a part of a printed world.
+    return re.sub(r'(?m)^calibrating: .*\n', '', output)
 
 
 def objects(output):
