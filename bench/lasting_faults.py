@@ -8,7 +8,8 @@ It takes samples from the patterns of three voters that have a bound (tests/avai
     behaviours  the outsider leads, and is deaf, mute or dead, or flaps
 
 No sample has an outsider that falls silent at a certain packet. Apache cannot hand over, so its leader restarts
-instead. A trickle counts headers and retransmissions, unlike the simulator's.
+instead. On a busy machine, its gaps then consist mostly of the start of a JVM. A trickle counts headers and
+retransmissions, unlike the simulator's.
 
 Each member of the quorum has a client that writes once a second. The tables have the longest gap between acknowledged
 writes in seconds. A pattern lasts 60 s, or until a gap has ended, and `>120` means that it had not ended after 120 s.
