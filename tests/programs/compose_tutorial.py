@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/how-to/test-your-containers.md, with images that are built from Debian's programs.
+"""Follows docs/how-to/test-your-containers.md, with images that are built from this machine's programs.
 
 usage: compose_tutorial.py PROGRAM
 """
@@ -8,6 +8,7 @@ import os
 import re
 import shlex
 import shutil
+import sys
 import sysconfig
 from pathlib import Path
 
@@ -26,7 +27,7 @@ if ! test -e "$PGDATA/ready"; then
 fi
 exec postgres -c listen_addresses='*' -c unix_socket_directories= -c jit=off
 '''
-MODULES = ('psycopg2', 'redis', 'async_timeout', 'deprecated', 'packaging', 'wrapt')
+MODULES = 'psycopg2', 'redis'
 
 
 def build_postgres():
@@ -47,12 +48,14 @@ def build_redis():
 
 
 def build_app():
-    library = Path(sysconfig.get_path('stdlib'))
-    files = [file for file in library.rglob('*') if not re.match('test/|config-', str(file.relative_to(library)))]
-    for module in filter(None, map(importlib.util.find_spec, MODULES)):
-        files += Path(module.origin).parent.rglob('*')
-    layer = Layer().files('/usr/bin/python3', *files).add('/app/app.py', Path('app.py').read_bytes())
-    return build('oci-archive:app.tar', [layer], '--config.workingdir=/app')
+    python, library = Path(sys.executable).resolve(), Path(sysconfig.get_path('stdlib')).resolve()
+    packages = Path(sysconfig.get_path('platlib')).resolve()
+    files = [file for file in library.rglob('*')
+             if not re.match('test/|config-|site-packages/', str(file.relative_to(library)))]
+    files += [file for module in MODULES for file in packages.glob(f'{module}*/**/*')]
+    layer = Layer().files(python, *files).link('/usr/bin/python3', python)
+    layer.add('/app/app.py', Path('app.py').read_bytes())
+    return build('oci-archive:app.tar', [layer], '--config.workingdir=/app', f'--config.env=PYTHONPATH={packages}')
 
 
 def expect_shown(block, output):
@@ -96,6 +99,8 @@ def tutorial():
         check(password not in file.read_text(errors='replace'), f'{file} has the password')
 
 
-if not (POSTGRES and shutil.which('redis-check-rdb') and all(map(importlib.util.find_spec, MODULES[:2]))):
-    cannot_run('PostgreSQL, Redis or their Python modules', 'postgresql redis-tools python3-psycopg2 python3-redis')
+if not (POSTGRES and shutil.which('redis-check-rdb')):
+    cannot_run('PostgreSQL or Redis', 'postgresql redis-tools')
+if not all(map(importlib.util.find_spec, MODULES)):
+    cannot_run('psycopg2 or redis')
 main([tutorial])

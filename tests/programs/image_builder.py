@@ -44,7 +44,7 @@ class Layer:
         # An image has no ld.so.cache, so it would not find a newer copy of a library outside the default directory.
         listing = execute('ldd', *files, code=(0, 1), env={**os.environ, 'LD_LIBRARY_PATH': '/lib/x86_64-linux-gnu'})
         for library in set(re.findall(r'(/\S+) \(0x', listing)):
-            self.add(library, Path(library).read_bytes())
+            self.add(os.path.normpath(library), Path(library).read_bytes())
         return self
 
     def files(self, *paths):
