@@ -13,7 +13,7 @@ queue = redis.from_url(os.environ['QUEUE_URL'], decode_responses=True)
 OUTAGES = (psycopg2.Error, redis.RedisError)
 
 
-def sql(statement: str, *values: str) -> list[Any]:
+def sql(statement: str, *values: str | bytes) -> list[Any]:
     with closing(psycopg2.connect(os.environ['DATABASE_URL'])) as database, database, database.cursor() as cursor:
         cursor.execute(statement, values)
         return list(cursor) if cursor.description else []
