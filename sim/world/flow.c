@@ -422,6 +422,7 @@ static bool flow_ask_record(struct sim *sim, struct sim_conn *conn, uint32_t sid
     struct sim_flow *flow = &conn->flows[side];
     const struct sim_end *end = &conn->ends[side];
     uint64_t to = flow->cut + len;
+    const bool more_follows = flow->sent > to;
     struct sim_event event = {
         .at = SIM_AT_SEND,
         .process = end->process,
@@ -436,7 +437,13 @@ static bool flow_ask_record(struct sim *sim, struct sim_conn *conn, uint32_t sid
 
     event.arrival_us = sim->now_us + sim_fate_delay(sim, event.process, event.peer, record->key);
     verdict = flow_tell_send(sim, conn, side, &event);
-    if (!conn->live || !end->open || flow->sent < to) {
+    if (!conn->live || !end->open) {
+        return false;
+    }
+    if (flow->sent < to) {
+        /* A tap has broken the connection. If it has discarded records that no tap has seen, the
+         * later ones would seem to skip them, so they are not shown either. */
+        flow->coded = flow->coded && !more_follows;
         return false;
     }
     return flow_send_judged(sim, conn, side, &event, verdict);
