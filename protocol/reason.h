@@ -49,7 +49,7 @@
     X(LEADER_LOOKING, "leader-looking",                                                            \
       "the elected leader is still looking, so it probably does not receive the votes")            \
     X(OTHER_QUORUM_WAITS, "other-quorum-waits", /* of a new leader, too */                         \
-      "the synchronisation takes long, and enough other voters are waiting to form a quorum")      \
+      "this server does not serve yet, and enough other voters are waiting to form a quorum")      \
     X(LEADER_CLOSED, "leader-closed", "the leader closed the connection")                          \
     X(OBSERVER_MASTER_CLOSED, "observer-master-closed",                                            \
       "the observer master closed the connection")                                                 \

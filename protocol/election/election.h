@@ -55,7 +55,7 @@ struct election_timing {
     uint64_t settle_us;     /* finalizeWait: 200 ms */
     uint64_t resend_min_us; /* first wait before notifications are sent again: 200 ms */
     uint64_t resend_max_us; /* 2 s */
-    uint64_t patience_us;   /* the longest time for which a candidate is passed over: 10 s */
+    uint64_t patience_us;   /* the first wait for a silent leader: 10 s */
 };
 extern const struct election_timing election_timing_default;
 
@@ -68,6 +68,13 @@ struct election_out {
 };
 
 struct election_slot; /* the votes received from one voter */
+
+/* What decides when a round ends without a leader (election_pass.c). */
+struct election_turn {
+    uint64_t ends_us; /* WAKE_NEVER until a quorum has been heard in this round */
+    bool has_ignored;
+    struct vote ignored; /* the best vote for a candidate that is passed over */
+};
 
 struct election {
     struct mem *mem;
@@ -101,11 +108,8 @@ struct election {
     uint64_t grace_until_us;  /* WAKE_NEVER unless only the new membership lacks a quorum */
     int64_t avoided;          /* see election_avoid */
     uint64_t avoided_until_us;
-    uint64_t pass_from_us; /* the start of the election, or the last readmission */
-    uint64_t pass_busy_us; /* the same, or the last report of a voter that is not free yet */
-    bool has_ignored;
-    struct vote ignored; /* since then, for the candidate that is to be readmitted next */
-    uint64_t answered;   /* the number of replies to non-voters in the present resend interval */
+    struct election_turn turn;
+    uint64_t answered; /* the number of replies to non-voters in the present resend interval */
     uint64_t answered_until_us;
     bool decided;
     bool found_established; /* a quorum already followed the leader of `current` */
@@ -118,7 +122,7 @@ struct election {
     uint64_t started_us;    /* of the election under way */
     uint64_t duration_us;   /* of the last finished one */
     uint64_t attempts;      /* failed elections since this server last served */
-    bool spins;             /* several have failed, and the last one at once */
+    uint64_t rounds;        /* entered since then, except to rejoin an established leader */
     uint64_t rounds_joined; /* how often a higher round of others was adopted */
 };
 
@@ -157,12 +161,17 @@ bool election_may_support(const struct election *election, const struct vote *ca
 /* Until `until_us`, ignore the votes for `leader`, as if they were lost. The server still takes
  * part in the election of any other leader. */
 void election_avoid(struct election *election, int64_t leader, uint64_t until_us);
-/* `candidate` has failed this server, so the next elections ignore the votes for it, until one of
- * them finds no other leader (election_pass.c). The server still joins the candidate if a quorum
- * reports it as their leader. */
+/* `candidate` has failed this server, so the votes for it count only in the rounds that are its
+ * turn (election_pass.c). The server still joins it if a quorum reports it as their leader. */
 void election_pass_over(struct election *election, int64_t candidate);
 /* Did a quorum without its winner take part in the last election? */
 bool election_had_quorum_without_leader(const struct election *election);
+/* With more than three voters, each member of a connected quorum can fail with other outsiders, and
+ * so pass over other candidates. After several rounds, a server therefore passes over them all. */
+bool election_is_contested(const struct election *election);
+/* The voters that were last heard looking in a later round than this server's. */
+struct acks election_find_later_voters(const struct election *election);
+/* In this server's present round. */
 bool election_is_passed_over(const struct election *election, int64_t candidate);
 /* Count the attempts with this leader that took too long, until this server serves. */
 void election_count_timeout(struct election *election, int64_t candidate);
@@ -182,8 +191,7 @@ bool election_replay_early(struct election *election, struct fx *fx, uint64_t no
 void election_on_notification(struct election *election, struct fx *fx, uint64_t now_us,
                               int64_t from, const struct wire_vote *notice);
 /* While settling: end the election at once when no better vote can come. That is so when every
- * voter has sent the vote that a quorum agrees on, or cannot be reached (`absent`). Such a voter
- * may still reach the others and sway their votes, so a server that `spins` waits in any case. */
+ * voter has sent the vote that a quorum agrees on, or cannot be reached (`absent`). */
 void election_try_early(struct election *election, struct fx *fx, uint64_t now_us,
                         bool (*absent)(void *context, int64_t sid), void *context);
 /* Is a quorum of voters, this server included, looking for a leader in this round? */

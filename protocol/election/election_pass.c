@@ -1,18 +1,24 @@
-/* election_pass.c - a voter passes over the candidates that have failed it.
+/* election_pass.c - a voter passes over the candidates that have failed it, except in their turn.
  *
  * Votes are ordered by history and id, so a server that can send its vote but cannot lead would win
  * every election. Ignoring it is safe: any quorum has every committed transaction, and a leader
  * refuses the promise of a follower that is ahead of it. A server never passes over itself.
  *
- * A good candidate fails too, if its other voters were busy elsewhere. So an election that finds no
- * leader readmits the candidates in turns, from the worst to the best. In a connected quorum, only
- * the best member can get all votes, and this order reaches it before any better outsider. */
+ * A good candidate fails too, if its other voters were busy elsewhere, so it needs another chance.
+ * A notification cannot say whom its sender passes over, but it carries the round. So each round is
+ * the turn of one voter, and all servers agree on which. In the turn of the best member of a
+ * connected quorum, all members vote for it. */
 #include "base/ensure.h"
 #include "base/minmax.h"
 #include "protocol/election/election_table.h"
 
 constexpr uint64_t BACK_OFF_SHIFT_MAX = 4;
-constexpr uint64_t PASS_VOTE_US = 500'000;
+/* Long enough for the votes of one election, and for a voter that must first leave an attempt. */
+constexpr uint64_t TURN_US = 2'000'000;
+/* An ordinary failover or hand-over may take this many rounds. */
+constexpr uint64_t ORDINARY_ROUNDS = 5;
+/* In an ensemble of this size, the members of a quorum meet the same faulty candidate. */
+constexpr uint32_t FAIL_TOGETHER_VOTERS_MAX = 3;
 
 uint64_t election_back_off_us(const struct election *election, uint64_t first_us)
 {
@@ -21,14 +27,77 @@ uint64_t election_back_off_us(const struct election *election, uint64_t first_us
     return first_us << MIN(failed, BACK_OFF_SHIFT_MAX);
 }
 
+/* ---- who is passed over ---- */
+
+/* Joining voters take part in every second round, so the number of turns is odd. */
+static uint32_t election_count_turns(const struct election *election)
+{
+    return election->ensemble.committed->voter_count | 1;
+}
+
+/* Not all servers know of a joining voter, so it must not shift the others' turns. It has none of
+ * its own, and counts in every round. */
+static bool election_is_turn_of(const struct election *election, int64_t candidate, int64_t round)
+{
+    const struct membership *committed = election->ensemble.committed;
+    uint32_t rank = 0;
+
+    if (!membership_is_voter(committed, candidate)) {
+        return true;
+    }
+    for (uint32_t i = 0; election->slots[i].sid != candidate; i++) {
+        rank += membership_is_voter(committed, election->slots[i].sid) ? 1 : 0;
+    }
+    ENSURE(rank < election_count_turns(election));
+    return (uint64_t)round % election_count_turns(election) == rank;
+}
+
+bool election_is_contested(const struct election *election)
+{
+    return election->ensemble.committed->voter_count > FAIL_TOGETHER_VOTERS_MAX &&
+           election->rounds > ORDINARY_ROUNDS;
+}
+
+/* A server without a vote of its own cannot begin the next turn, so it passes over nobody. */
+static bool election_passes_over(const struct election *election, int64_t candidate, int64_t round)
+{
+    const struct election_slot *slot = election_find(election, candidate);
+
+    if (slot == nullptr || candidate == election->sid || !election->votes || election->pledged) {
+        return false;
+    }
+    if (election->rounds < slot->barred_until) {
+        return true;
+    }
+    return (slot->failed || election_is_contested(election)) &&
+           !election_is_turn_of(election, candidate, round);
+}
+
+bool election_is_passed_over(const struct election *election, int64_t candidate)
+{
+    return election_passes_over(election, candidate, election->round);
+}
+
+bool election_ignores(const struct election *election, const struct ballot *ballot)
+{
+    return ballot->state == VOTE_LOOKING &&
+           election_passes_over(election, ballot->vote.leader, ballot->vote.round);
+}
+
 void election_pass_over(struct election *election, int64_t candidate)
 {
     struct election_slot *slot = election_find(election, candidate);
+    uint64_t barred;
 
     ENSURE(candidate != election->sid);
-    if (slot != nullptr) { /* a reconfiguration may have removed it */
-        slot->passed_over = true;
+    if (slot == nullptr) {
+        return; /* a reconfiguration has removed it */
     }
+    slot->failed = true;
+    /* It sits out the next round. After a timeout, the next attempt with it may take twice as long,
+     * so every other candidate comes first. */
+    barred = slot->timeouts > 0 ? election_count_turns(election) : 1;
+    slot->barred_until = election->rounds + 1 + barred;
 }
 
 bool election_had_quorum_without_leader(const struct election *election)
@@ -48,75 +117,65 @@ bool election_had_quorum_without_leader(const struct election *election)
     return ensemble_has_quorum(&election->ensemble, acks);
 }
 
-bool election_is_passed_over(const struct election *election, int64_t candidate)
-{
-    const struct election_slot *slot = election_find(election, candidate);
+/* ---- the end of a turn ---- */
 
-    return slot != nullptr && slot->passed_over;
+struct acks election_find_later_voters(const struct election *election)
+{
+    struct acks acks = {0};
+
+    for (uint32_t i = 0; i < election->slot_count; i++) {
+        if (election->slots[i].looks_in > election->round) {
+            acks_join(&acks, election->slots[i].bits);
+        }
+    }
+    return acks;
 }
 
-/* The candidates take turns, so that one which fails again cannot keep another one out. */
-static bool election_is_next_in_turn(const struct election *election, const struct vote *vote)
+static bool election_has_quorum_in_round(const struct election *election)
 {
-    const struct election_slot *candidate = election_find(election, vote->leader);
-    const struct election_slot *rival = election_find(election, election->ignored.leader);
+    struct acks acks = {0};
 
-    if (!election->has_ignored || rival == nullptr) {
-        return true;
+    for (uint32_t i = 0; i < election->slot_count; i++) {
+        const struct election_slot *slot = &election->slots[i];
+
+        if (slot->sid == election->sid || slot->looks_in >= election->round) {
+            acks_join(&acks, slot->bits);
+        }
     }
-    if (candidate->readmissions != rival->readmissions) {
-        return candidate->readmissions < rival->readmissions;
-    }
-    return election_beats(election, &election->ignored, vote);
+    return membership_has_quorum(election->ensemble.committed, acks.committed);
 }
 
-bool election_ignores(struct election *election, const struct ballot *ballot, uint64_t now_us)
+void election_keep_ignored(struct election *election, const struct vote *vote)
 {
-    const struct vote *vote = &ballot->vote;
+    struct election_turn *turn = &election->turn;
 
-    if (!election_is_passed_over(election, vote->leader)) {
-        return false;
+    if (vote->round >= election->round &&
+        (!turn->has_ignored || election_beats(election, vote, &turn->ignored))) {
+        turn->ignored = *vote;
+        turn->has_ignored = true;
     }
-    if (ballot->state != VOTE_LOOKING) {
-        election->pass_busy_us = now_us; /* the sender has yet to give up on that candidate */
-        return false;
-    }
-    if (election_is_next_in_turn(election, vote)) {
-        election->ignored = *vote;
-        election->has_ignored = true;
-    }
-    return true;
 }
 
-/* A voter that is busy says so in reply to each resend, and its vote needs some time after that. */
-uint64_t election_pass_ends_us(const struct election *election)
+/* A turn counts only while a quorum is looking, so a minority does not begin round after round. */
+void election_time_turn(struct election *election, uint64_t now_us)
 {
-    const uint64_t free_us = election->pass_busy_us + election->timing.resend_max_us + PASS_VOTE_US;
+    if (election->turn.ends_us == WAKE_NEVER && election_has_quorum_in_round(election)) {
+        election->turn.ends_us = now_us + TURN_US;
+    }
+}
 
-    if (!election->has_ignored) {
+/* Servers that ignore no better vote come to agree, however slow their links are. */
+uint64_t election_turn_ends_us(const struct election *election)
+{
+    const struct election_turn *turn = &election->turn;
+
+    if (!turn->has_ignored || !election_beats(election, &turn->ignored, &election->proposal)) {
         return WAKE_NEVER;
     }
-    return MIN(free_us, election->pass_from_us + election->timing.patience_us);
+    return turn->ends_us;
 }
 
-void election_begin_pass(struct election *election, uint64_t now_us)
-{
-    election->has_ignored = false;
-    election->pass_from_us = now_us;
-    election->pass_busy_us = now_us;
-}
-
-void election_end_pass(struct election *election, uint64_t now_us)
-{
-    struct election_slot *slot = election_find(election, election->ignored.leader);
-
-    ENSURE(election->has_ignored);
-    if (slot != nullptr) {
-        slot->passed_over = false;
-        slot->readmissions++;
-    }
-    election_begin_pass(election, now_us);
-}
+/* ---- what is remembered until the server serves ---- */
 
 void election_count_timeout(struct election *election, int64_t candidate)
 {
@@ -137,9 +196,10 @@ uint32_t election_get_timeouts(const struct election *election, int64_t candidat
 void election_forget_failures(struct election *election)
 {
     for (uint32_t i = 0; i < election->slot_count; i++) {
-        election->slots[i].passed_over = false;
-        election->slots[i].readmissions = 0;
+        election->slots[i].failed = false;
+        election->slots[i].barred_until = 0;
         election->slots[i].timeouts = 0;
     }
     election->attempts = 0;
+    election->rounds = 0;
 }

@@ -25,8 +25,8 @@ struct election_slot {
     int64_t looks_in;      /* the round of its last vote, if that was LOOKING; otherwise 0 */
     bool met;              /* a notification has come since this process started */
     int64_t first_round;   /* of the first one, which may be much older (election_empty.h) */
-    bool passed_over;      /* see election_pass_over */
-    uint64_t readmissions; /* how often that has ended, since this server last served */
+    bool failed;           /* see election_pass_over */
+    uint64_t barred_until; /* it has no turn until `rounds` reaches this */
     uint32_t timeouts;     /* see election_count_timeout */
 };
 
@@ -42,13 +42,13 @@ const char *election_why(const struct election *election, const struct vote *a,
 struct election_slot *election_find(const struct election *election, int64_t sid);
 
 /* ---- election_pass.c ---- */
-/* An election begins. */
-void election_begin_pass(struct election *election, uint64_t now_us);
-/* Is this a LOOKING server's vote that must be ignored? Then it is remembered for the next two. */
-bool election_ignores(struct election *election, const struct ballot *ballot, uint64_t now_us);
-/* When the candidate of such a vote gets another chance; WAKE_NEVER if none was ignored. */
-uint64_t election_pass_ends_us(const struct election *election);
-void election_end_pass(struct election *election, uint64_t now_us);
+/* Is this a LOOKING server's vote that must be ignored? */
+bool election_ignores(const struct election *election, const struct ballot *ballot);
+void election_keep_ignored(struct election *election, const struct vote *vote);
+/* Call this after each notification that a LOOKING server has handled. */
+void election_time_turn(struct election *election, uint64_t now_us);
+/* When the next round must begin; WAKE_NEVER unless a better vote was ignored in this one. */
+uint64_t election_turn_ends_us(const struct election *election);
 /* This server serves, so its next election is a first attempt. */
 void election_forget_failures(struct election *election);
 

@@ -95,20 +95,28 @@ uint64_t server_attempt_wake_us(const struct server *server)
     return server->phase == SERVER_JOINING ? server->attempt.due_us : WAKE_NEVER;
 }
 
+/* Is this server still without the connections that its role needs, although the voters have had
+ * time to make them? A follower's wait grows, because its login may be slow. In a contested
+ * election nobody waits, because the next candidate's turn would be over by then. */
+static bool attempt_is_unconnected(const struct server *server, uint64_t now_us)
+{
+    const bool contested = election_is_contested(&server->election);
+
+    if (server->role == ROLE_LEADING) {
+        return server->leader.phase == LEADER_DISCOVERY && !server->leader.login_pending &&
+               (contested || now_us - server->role_us >= VOTE_TRANSIT_US);
+    }
+    return server->election.votes && server->learner.phase == LEARNER_CONNECT &&
+           (contested || attempt_votes_have_arrived(server, now_us));
+}
+
 /* A server need not wait until it is overdue if it has no connection to show for its attempt, or if
- * the others' reports have led it back to a candidate that has just failed it. A leader's own
- * deadline may have doubled, so that two candidates would lead in turns without ever meeting. Only
- * a later `round` counts for it, which a server that cannot receive never reaches. */
+ * the others' reports have led it back to a candidate that it passes over. Only a later `round`
+ * counts for the first, which a server that cannot receive never reaches. */
 static bool attempt_is_doubtful(const struct server *server, uint64_t now_us, int64_t round)
 {
-    if (server->role == ROLE_LEADING) {
-        return server->leader.peer_count == 0 && !server->leader.login_pending &&
-               round > server->election.round && now_us - server->role_us >= VOTE_TRANSIT_US;
-    }
-    if (server->learner.phase == LEARNER_CONNECT && attempt_votes_have_arrived(server, now_us)) {
-        return server->election.votes;
-    }
-    return election_is_passed_over(&server->election, server->follows) && server->election.votes;
+    return (round > server->election.round && attempt_is_unconnected(server, now_us)) ||
+           election_is_passed_over(&server->election, server->follows);
 }
 
 /* Early in an attempt, a report may be the reply to this server's last vote. */
@@ -176,6 +184,7 @@ void server_attempt_on_notification(struct server *server, uint64_t now_us, int6
         why = server->role == ROLE_FOLLOWING ? attempt_find_defect(server, now_us, notice) : why;
     } else if (attempt_shows_waiting(server, now_us, notice)) {
         acks_join(&server->attempt.waiting, ensemble_bits(&server->members.ensemble, from));
+        acks_join(&server->attempt.waiting, election_find_later_voters(&server->election));
         why = attempt_has_alternative(server) ? REASON_OTHER_QUORUM_WAITS : why;
     }
     if (why != REASON_NONE) {

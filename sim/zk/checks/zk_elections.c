@@ -206,7 +206,7 @@ static bool may_object(const struct server *server, const struct election_slot *
 static void inspect_settling(const struct zk_inspection *inspection,
                              const struct election *election)
 {
-    bool awaits = election->spins;
+    bool awaits = false;
 
     for (uint32_t i = 0; i < election->slot_count; i++) {
         const struct peer *peer = peers_find(&inspection->server->peers, election->slots[i].sid);

@@ -65,7 +65,7 @@ static void inspect_election(const struct zk_inspection *inspection)
          "the repetition of its vote"},
         {looks && settles, election->settle_at_us, election->timing.settle_us,
          "the end of its election"},
-        {looks && !settles, election_pass_ends_us(election), UNLIMITED,
+        {looks && !settles, election_turn_ends_us(election), UNLIMITED,
          "the candidates that it passes over"},
         {server_attempt_wake_us(server) != WAKE_NEVER, server->attempt.due_us,
          ticks_us(server, server->config.init_ticks),
