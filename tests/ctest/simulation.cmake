@@ -39,9 +39,9 @@ endforeach()
 
 # --- the search of lasting faults ---
 # The family five-voters is a measurement, because a few of its patterns exceed the bound.
-set(availability ${python} -B tests/availability/search.py build/terrarium same-links different-links behaviours empty-member observers)
-terrarium_test(availability.sample simulation 10 COMMAND ${availability} --sample 300)
-terrarium_test(long.availability long 700 COMMAND ${availability})
+set(availability ${python} -B tests/availability/search.py build/terrarium)
+terrarium_test(availability.sample simulation 15 COMMAND ${availability} --sample 300)
+terrarium_test(long.availability long 1300 COMMAND ${availability})
 
 # --- scenarios and mutants ---
 terrarium_test(scenarios.released simulation 5 COMMAND tests/cli/released_scenarios.sh build/terrarium ${previous})
