@@ -66,13 +66,19 @@ def verify_run(name: str, good: object, done: 'CompletedProcess[str]') -> None:
         complain(f'{name}: exit {done.returncode}: {shlex.join(done.args)}\n{done.stdout[-2500:]}{done.stderr[-1500:]}')
 
 
+def cpu_seconds() -> float:
+    """Includes the child processes that have ended."""
+    return sum(os.times()[:4])
+
+
 def run_checks(checks: Iterable[Callable[..., object]], *arguments: object) -> None:
     """Calls each function with `arguments`. One that fails does not hide the others."""
     failed = []
     for one in checks:
+        before = cpu_seconds()
         try:
             one(*arguments)
-            print('ok     ' + one.__name__, flush=True)
+            print(f'ok     {one.__name__} ({cpu_seconds() - before:.1f} CPU seconds)', flush=True)
         except (Failure, OSError, ValueError) as error:
             failed.append(one.__name__)
             print(f'FAILED {one.__name__}: {error!r}', flush=True)
