@@ -14,25 +14,56 @@
 #include <unistd.h>
 
 static struct rig rig;
+/* Making keys takes longer than most tests. Some tests change them, so each gets a copy. */
+static char originals[64];
 static char keys[64];
 
-static void setup(void)
+static void make_folder(char folder[static 64])
+{
+    strcpy(folder, "/tmp/terrarium-keys.XXXXXX");
+    ck_assert_ptr_nonnull(mkdtemp(folder));
+}
+
+static void remove_folder(const char *folder)
+{
+    char command[128];
+
+    snprintf(command, sizeof command, "rm -rf %s", folder);
+    ck_assert_int_eq(system(command), 0);
+}
+
+static void make_originals(void)
 {
     char command[512];
 
-    snprintf(keys, sizeof keys, "/tmp/terrarium-keys.XXXXXX");
-    ck_assert_ptr_nonnull(mkdtemp(keys));
-    snprintf(command, sizeof command, "%s/tests/live/make_keys.sh %s", SOURCE_DIR, keys);
+    make_folder(originals);
+    snprintf(command, sizeof command, "%s/tests/live/make_keys.sh %s", SOURCE_DIR, originals);
     ck_assert_int_eq(system(command), 0);
+}
+
+static void remove_originals(void)
+{
+    remove_folder(originals);
+}
+
+static void copy_originals(void)
+{
+    char command[256];
+
+    snprintf(command, sizeof command, "cp %s/* %s", originals, keys);
+    ck_assert_int_eq(system(command), 0);
+}
+
+static void setup(void)
+{
+    make_folder(keys);
+    copy_originals();
 }
 
 static void teardown(void)
 {
-    char command[128];
-
     rig_drop(&rig);
-    snprintf(command, sizeof command, "rm -rf %s", keys);
-    ck_assert_int_eq(system(command), 0);
+    remove_folder(keys);
 }
 
 /* The keys of one server; `prefix` is "ssl." or "ssl.quorum.". */
@@ -437,8 +468,14 @@ static bool make_java_keys(void)
 {
     char command[512];
 
-    snprintf(command, sizeof command, "%s/tests/live/make_java_keys.sh %s", SOURCE_DIR, keys);
-    return system(command) == 0;
+    snprintf(command, sizeof command,
+             "test -e %s/strange.jceks || %s/tests/live/make_java_keys.sh %s", originals,
+             SOURCE_DIR, originals);
+    if (system(command) != 0) {
+        return false;
+    }
+    copy_originals();
+    return true;
 }
 
 /* What is in a file counts, not its name or the type in the configuration. */
@@ -845,6 +882,7 @@ Suite *suite_tls(void)
     TCase *tcase = tcase_create("tls");
 
     tcase_set_timeout(tcase, 60 * (double)rig_slowness());
+    tcase_add_unchecked_fixture(tcase, make_originals, remove_originals);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, test_an_authority_and_its_clients_share_a_name);
     tcase_add_test(tcase, test_names_of_certificates_open_nodes);
@@ -868,6 +906,7 @@ Suite *suite_tls(void)
 
     tcase = tcase_create("tls between servers");
     tcase_set_timeout(tcase, 60 * (double)rig_slowness());
+    tcase_add_unchecked_fixture(tcase, make_originals, remove_originals);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, test_ensemble_by_tls, 0, 2);
     tcase_add_test(tcase, test_large_values_between_servers);
