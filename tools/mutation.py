@@ -99,6 +99,10 @@ def command_of(target: str, checkout: Path = ROOT) -> str:
     return capture("ninja", "-C", checkout / "build", "-t", "commands", target).stdout.strip().rpartition("\n")[2]
 
 
+def patched_files(patch: Path) -> list[str]:
+    return sorted(set(re.findall(r"^--- a/(.*)", patch.read_text(), re.MULTILINE)))
+
+
 def build(patch: Path, to: Path, check_only: bool = False, guided: bool = False, target: str = "terrarium") -> Path:
     """Builds a mutant as tools/mutant_build describes, and returns its form of the program build/TARGET."""
     def require(condition: object, problem: str) -> None:
@@ -109,7 +113,7 @@ def build(patch: Path, to: Path, check_only: bool = False, guided: bool = False,
         require(command and subprocess.run(command, shell=True, cwd=directory).returncode == 0, problem)
 
     at, name = shlex.quote(str(to)), Path(target).name
-    files = sorted(set(re.findall(r"^--- a/(.*)", patch.read_text(), re.MULTILINE)))
+    files = patched_files(patch)
     require(files, "the patch changes no file")
     for file in files:
         require(re.match(r"(base|tree|protocol|live)/.*\.c$", file),

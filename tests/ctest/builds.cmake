@@ -14,6 +14,10 @@ file(STRINGS ${table} previous REGEX "^#define RELEASE_PREVIOUS_COMMIT ")
 string(REGEX REPLACE ".*\"([0-9a-f]+)\"" "\\1" previous "${previous}")
 terrarium_test(build.release.${previous} setup 90 COMMAND tests/live/build_release.sh ${previous})
 
+# A commit of main that has passed the gate. The gate's costly checks of single files skip those that are the same there, so
+# they get slower as this commit gets older. Any later commit that has passed may replace it.
+set(passed a0c68bf3)
+
 # The gate uses Debian's Apache ZooKeeper 3.8.0 instead.
 set(apache_3.8 3.8.6)
 set(apache_3.9 3.9.7)

@@ -9,7 +9,7 @@ terrarium_test(install.root_first install 5 SERVERS COMMAND tests/packaging/root
 
 set(tutorial tests/packaging/tutorial.sh build/terrarium)
 terrarium_test(tutorial.failover install 2 COMMAND ${tutorial} docs/how-to/write-a-failover-scenario.md)
-terrarium_test(tutorial.glomers install 15 COMMAND ${tutorial} docs/how-to/gossip-glomers.md)
+terrarium_test(tutorial.glomers slow 25 COMMAND ${tutorial} docs/how-to/gossip-glomers.md)
 terrarium_test(tutorial.database programs 70 COMMAND ${tutorial} docs/how-to/test-your-database.md)
 terrarium_test(tutorial.bft_server programs 900 COMMAND ${tutorial} docs/how-to/test-your-bft-server.md)
 

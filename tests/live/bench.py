@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Tests `terrarium bench` against real servers. usage: bench.py [PROGRAM [against]]
+"""Tests `terrarium bench` against real servers. usage: bench.py [PROGRAM [CHECK...]]
 
-With `against`, it only runs the comparison with Apache, whose release APACHE_JARS can select.
+The check `against` is the comparison with Apache, whose release APACHE_JARS can select.
 """
 import json
 import os
@@ -262,7 +262,8 @@ def wrong_options(lab):
 def main(program, directory):
     checks = (wrong_options, workloads, stalls, shared_ensemble, foreign_znode, tls, failover, frozen_leader, sweep,
               interrupted_sweep, interrupted_start, against, baseline)
-    run_checks([against] if sys.argv[2:] == ['against'] else checks, Lab(program, directory))
+    by_name = {one.__name__: one for one in checks}
+    run_checks([by_name[name] for name in sys.argv[2:]] or checks, Lab(program, directory))
 
 
 run(main)

@@ -14,6 +14,7 @@ import shlex
 import subprocess
 import sys
 import tempfile
+import zlib
 from dataclasses import replace
 from pathlib import Path
 
@@ -132,6 +133,12 @@ def check_unknown(kind, words):
                          *re.findall(rf'cell.scn:{place}:.*', done.stderr))
 
 
+def is_short(kind, key, case):
+    """Whether the short form has this cell, although it is not the first of its word. It has a third of those of faults."""
+    is_sampled = zlib.crc32(f'{kind} {key[1]}'.encode()) % 3 == 0
+    return kind == 'zk' or key[0] == 'fault' and is_sampled or key[0] == 'line' and case.code == 2
+
+
 def main():
     listing = subprocess.check_output([LIST_WORDS], text=True)
     listed = {it for it in re.findall(r'(?m)^word (?:\S+:)?(\S+) (\S+)$', listing) if it[0] in PROBES}
@@ -144,7 +151,7 @@ def main():
         check_unknown(kind, [key for key, cases in cells.items() if kind not in cases])
         for key, case in ((key, cases[kind]) for key, cases in cells.items() if kind in cases):
             first = kind == first_kind(key)
-            if not (LONG or chosen or first or kind == 'zk' or key[0] == 'fault' or key[0] == 'line' and case.code == 2):
+            if not (LONG or chosen or first or is_short(kind, key, case)):
                 counts['left'] += 1
             elif 'libraft' in case.example and 'libraft:' not in listing:
                 print(f'skipped: {" ".join(key)}, because the guest libraft is not built')

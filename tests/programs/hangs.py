@@ -25,12 +25,22 @@ def refusals_are_answers():
     check('hangs:' not in search(), 'everything was judged')
 
 
+def find_hang(mode, *words):
+    finding, = objects(search('--json', *words, server=mode, code=1))[-1]['findings']
+    expect(mode, (finding['check'], finding['count']), ('program-hang', 2))
+    expect_text(mode, finding['story']['what'], 'n3 runs, but does not listen')
+    check(finding['story']['at'] < 45, f'the world has idled: {finding}')
+    return finding
+
+
 def hung_servers():
     for mode in 'deaf', 'mute':
-        finding, = objects(search('--json', '--save', mode, server=mode, code=1))[-1]['findings']
-        expect(mode, (finding['check'], finding['count']), ('program-hang', 2))
-        expect_text(mode, finding['story']['what'], 'n3 runs, but does not listen')
-        check(finding['story']['at'] < 45, f'the world has idled: {finding}')
+        find_hang(mode, '--plain')
+
+
+def saved_hangs():
+    for mode in 'deaf', 'mute':
+        finding = find_hang(mode, '--save', mode)
         sim('run', finding['file'], *programs(mode), code=1)
         sim('run', finding['file'], '--nearby', 0, *programs())
 
@@ -78,5 +88,5 @@ def open_deadlines():
         expect(lines, objects(sim('run', 'test.scn', '--json', code=code))[0]['sim_seconds'], seconds)
 
 
-main([refusals_are_answers, hung_servers, client_that_cannot_choose, hung_client, crashed_client,
+main([refusals_are_answers, hung_servers, saved_hangs, client_that_cannot_choose, hung_client, crashed_client,
       operation_that_never_succeeds, clients_wait_for_the_cluster, open_deadlines])

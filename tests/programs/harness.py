@@ -1,4 +1,4 @@
-"""Shared by the tests of unmodified programs. Each takes the program and the names of the checks to run."""
+"""Shared by the tests of unmodified programs. Their usage is: PROGRAM [CHECK...] [--without CHECK...]"""
 import json
 import os
 import re
@@ -69,9 +69,11 @@ def unpack(package):
 
 
 def main(checks):
-    chosen = [check for check in checks if check.__name__ in sys.argv[2:] or len(sys.argv) == 2]
-    if len(chosen) < len(sys.argv[2:]):
-        sys.exit(f'expected some of: {" ".join(check.__name__ for check in checks)}')
+    known = [check.__name__ for check in checks]
+    named, _, omitted = (part.split() for part in ' '.join(sys.argv[2:]).partition('--without'))
+    chosen = [check for check in checks if check.__name__ in (named or known) and check.__name__ not in omitted]
+    if not chosen or not {*named, *omitted} <= set(known):
+        sys.exit(f'expected some of: {" ".join(known)}')
     with tempfile.TemporaryDirectory() as folder:
         os.chdir(folder)
         try:

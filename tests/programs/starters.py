@@ -96,13 +96,14 @@ def redirection():
 
 def kazoo():
     home, app = start('kazoo'), f'{PYTHON} worker.py {{hosts}}'
-    follow('kazoo', app, 200 if LONG else 4)
+    follow('kazoo', app, 200 if LONG else 2)
     output, _ = shell(f'cd worker && terrarium sim run scenarios/fenced.scn --program app="{app} --store store1" '
                       f'--program store="{PYTHON} store.py"', code=1)
     expect_text('a store that does not check tokens', output, 'store1 has printed 0 after store1 printed 1')
-    Path('minute.scn').write_text(''.join(f'client c{i} program=app\n' for i in (1, 2, 3)) + 'run 60s\n')
-    _, seconds = shell(f'cd worker && terrarium sim run ../minute.scn --program app="{app}"')
-    print(f'three kazoo clients: {seconds:.2f} CPU seconds for a minute')
+    if LONG:
+        Path('minute.scn').write_text(''.join(f'client c{i} program=app\n' for i in (1, 2, 3)) + 'run 60s\n')
+        _, seconds = shell(f'cd worker && terrarium sim run ../minute.scn --program app="{app}"')
+        print(f'three kazoo clients: {seconds:.2f} CPU seconds for a minute')
     os.chdir(home)
 
 

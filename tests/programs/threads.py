@@ -39,7 +39,7 @@ def language(program, racy=('call',)):
 
 
 def in_c():
-    language(build('gap'), ('call', 'locks'))
+    language(build('gap'), ('call', 'locks') if LONG else ('call',))
     faults = search('./gap safe', 10, '--omit', 'stall-threads', code=0)[-1]['evidence']['faults']
     check(faults and 'stall-threads' not in faults, f'the faults after --omit: {faults}')
 

@@ -19,3 +19,12 @@ scenario_files() {
 plain() { scenario_files -v | xargs grep -L '^fuzz '; }
 worlds() { scenario_files -v | xargs grep -l '^fuzz '; }
 canaries() { scenario_files -e; }
+
+# Of the files on stdin, every eighth, and all that have changed since the commit. Without a commit, all.
+sample() { # COMMIT
+    if [ -n "$1" ] && changed=$(git diff --name-only "$1" -- scenarios && git ls-files --others scenarios); then
+        CHANGED=$changed awk 'NR % 8 == 0 || index(ENVIRON["CHANGED"], $0)'
+    else
+        cat
+    fi
+}

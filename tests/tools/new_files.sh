@@ -16,7 +16,7 @@ echo 'class Sdk {}' >sdk/java/Sdk.java
 
 finds() { # LINT FILE MESSAGE TEXT
     printf '%b\n' "$4" >"new/$2"
-    # As in the gate, the second argument is the previous release.
+    # As in the gate, the second argument is an earlier commit.
     tools/lint "$1" HEAD >"$work/out" 2>&1 && complain "tools/lint $1 accepts $2"
     { grep -q "new/$2" "$work/out" && grep -q "$3" "$work/out"; } || complain "tools/lint $1 misses the mistake in $2: $(cat "$work/out")"
     rm "new/$2"

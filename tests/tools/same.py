@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Tests that tools/same notices a planted change in each of its groups. usage: same.py PROGRAM"""
+"""Tests that tools/same notices a planted change in each of its groups. usage: same.py PROGRAM [GROUP...]"""
 import subprocess
+import sys
 from pathlib import Path
 
 from support.checks import ROOT, run, verify_run
@@ -27,9 +28,9 @@ def main(program, directory):
                                '--seeds', '1..3', '--cache', f'{directory}/cache'], capture_output=True, text=True)
         verify_run(f'{group}: {what}', done.returncode == code and 'cases differ' in done.stdout, done)
 
-    for group, (_, change) in PLANTED.items():
+    for group in sys.argv[2:] or PLANTED:
         compare('no change', '| cat', group, 0)
-        compare('another output', f"| sed '{change}'", group, 1)
+        compare('another output', f"| sed '{PLANTED[group][1]}'", group, 1)
     compare('another exit code', '; [ "$2" != run ]', 'runs', 1)
     compare('a message on the standard error', '&& echo runtime error >&2', 'runs', 1)
 
