@@ -24,6 +24,7 @@ struct directories_server {
     uint64_t written;     /* snapshots since its last load, or since the last one of a leader */
     uint64_t snapshot_us; /* the last of those events, by its own clock */
     bool must_make_room;  /* its disk was full while it served, and it has not tried again since */
+    uint64_t snap_begun_us; /* of its last snapshot before that */
 };
 
 struct listing {
@@ -257,10 +258,12 @@ static void inspect_retention(const struct zk_inspection *inspection, const stru
 }
 
 /* A server that has met a full disk has removed what it can spare before it writes again. */
-static void inspect_room(const struct zk_inspection *inspection)
+static void inspect_room(const struct zk_inspection *inspection,
+                         const struct directories_server *own)
 {
     const struct config *config = &inspection->server->config;
     const struct store *store = inspection->server->store;
+    const uint64_t new_scraps = store->snap.begun_us != own->snap_begun_us ? 1 : 0;
     uint64_t snapshots = 0;
     void *value;
 
@@ -273,7 +276,7 @@ static void inspect_room(const struct zk_inspection *inspection)
                        config->purge_ms == 0 ||
                            snapshots <= (uint64_t)MAX(config->purge_retain, RETAIN_LEAST),
                        "writes to a disk that was full without purging old snapshots first");
-    zk_inspect_require(inspection, store->scraps.count == (store->snap.phase != SNAP_NONE),
+    zk_inspect_require(inspection, store->scraps.count <= new_scraps,
                        "writes to a disk that was full without removing its temporary snapshot");
 }
 
@@ -384,7 +387,7 @@ static void on_files_changed(struct zk_run *zk, uint32_t process, const struct e
     }
     store = inspection.server->store;
     if (own->must_make_room && effect->id == TRACE_RECOVERED) {
-        inspect_room(&inspection);
+        inspect_room(&inspection, own);
     }
     own->must_make_room = false;
     own->written = effect->id == TRACE_SNAPSHOT && effect->c == 0 ? own->written + 1 : 0;
@@ -429,9 +432,10 @@ static void on_disk_error(struct zk_run *zk, uint32_t process, const struct effe
         const struct span what = effect->bytes;
 
         if (own->must_make_room && is_full) {
-            inspect_room(&inspection);
+            inspect_room(&inspection, own);
         }
         own->must_make_room = is_full && zk->servers[process].serving;
+        own->snap_begun_us = inspection.server->store->snap.begun_us;
         zk_inspect_require(&inspection,
                            what.len > 0 && isalpha(what.at[0]) && what.at[what.len - 1] != ' ' &&
                                (effect->a != ERR_REFUSED || zk_inspect_contains(what, ": ")),
