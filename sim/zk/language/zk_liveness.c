@@ -1,8 +1,10 @@
 #include "sim/zk/language/zk_liveness.h"
 
+#include "base/minmax.h"
 #include "base/strings.h"
 #include "protocol/store/store.h"
 #include "sim/runner/builtin.h"
+#include "sim/zk/checks/zk_checks.h"
 #include "sim/zk/facts/zk_facts.h"
 
 enum left {
@@ -109,6 +111,21 @@ static bool would_show(const struct zk_run *zk)
     return true;
 }
 
+/* An empty member does not vote, so the others need not have replaced what its wipe has taken. An
+ * old copy or a damaged disk would let it vote again, so then those promises count too. */
+static struct zk_server find_obligations(const struct zk_run *zk, uint32_t process, bool empty)
+{
+    const struct zk_wiped *wiped = zk_durability_get_wiped(zk, process);
+    struct zk_server lost = zk->servers[process];
+
+    if (!empty && wiped->current > 0) {
+        lost.accepted_durable = MAX(lost.accepted_durable, wiped->accepted);
+        lost.current_durable = wiped->current;
+        lost.durable = wiped->durable;
+    }
+    return lost;
+}
+
 /* A server's disk may be lost if a quorum of the other servers has every committed transaction on
  * disk, has accepted no older epoch, and no longer needs that disk. For the last condition, either
  * is_done or is_past must hold for the whole quorum. In a mixed quorum, the servers with is_past
@@ -122,9 +139,10 @@ static bool would_show(const struct zk_run *zk)
  * is_past is not enough: with its current epoch and an old history, the server could be elected
  * ahead of servers that have more. */
 static bool is_expendable(const struct zk_run *zk, const struct guest_set *who, uint32_t process,
-                          bool parts)
+                          bool parts, bool empty)
 {
-    const struct zk_server *lost = &zk->servers[process];
+    const struct zk_server obligations = find_obligations(zk, process, empty);
+    const struct zk_server *lost = &obligations;
     uint64_t done = 0;
     uint64_t past = 0;
 
@@ -162,7 +180,7 @@ enum guest_truth zk_ask_expendable(struct guest_run *run, const struct guest_val
     }
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
         if (!zk_is_server(zk, p) || (parts && !would_show(zk)) ||
-            (zk_may_count(zk, p) && !is_expendable(zk, who, p, parts) &&
+            (zk_may_count(zk, p) && !is_expendable(zk, who, p, parts, empty) &&
              !(empty && is_only_loss(zk, who, p)))) {
             text_format(answer->why,
                         "no quorum of the other servers has all the data on the disk of %s",
