@@ -12,6 +12,7 @@
 #define INIT_TICKS      10u /* initLimit, which no such world sets */
 #define PATIENCE_TICKS  5u
 #define PATIENCE_MS     10000u
+#define TURN_MS         2000u
 #define SHUTDOWN_MS     3000u /* until a server that was told to stop has exited */
 #define SUPERVISOR_MS   500u
 #define RECOVERY_FSYNCS 48u /* two attempts to install a snapshot (protocol/zab/zab_resync.c) */
@@ -164,6 +165,8 @@ static uint64_t deadline_ms(const struct fuzz *fuzz, const struct fuzz_pace *pac
     const uint64_t attempts_ms =
         (fuzz->sync_ticks + INIT_TICKS) * fuzz->tick_ms +
         MAX(meddlers, 1) * (fuzz->sync_ticks * fuzz->tick_ms + patience_ms);
+    /* A larger ensemble may have to give each voter a turn, which initLimit does not shorten. */
+    const uint64_t turns_ms = fuzz->voters > 3 && meddlers > 0 ? (fuzz->voters | 1) * TURN_MS : 0;
     /* A dead connection is replaced after three votes, and a dial may be under way. */
     const uint64_t election_ms = number_of(fuzz, "terrarium.electionSilenceMs", 0) +
                                  number_of(fuzz, "cnxTimeout", 0) +
@@ -175,7 +178,8 @@ static uint64_t deadline_ms(const struct fuzz *fuzz, const struct fuzz_pace *pac
         (fuzz->clients + FURTHER_CLIENTS) *
         (commits_one_by_one(fuzz, pace) ? number_of(fuzz, "terrarium.maxSessionRequests", 0) : 1);
 
-    return pace->drain_ms + attempts_ms + election_ms + snapshot_ms + 2 * queued * pace->write_ms +
+    return pace->drain_ms + attempts_ms + turns_ms + election_ms + snapshot_ms +
+           2 * queued * pace->write_ms +
            (fuzz_had(fuzz, KIND_PLANNED) ? SHUTDOWN_MS + SUPERVISOR_MS : 0);
 }
 
