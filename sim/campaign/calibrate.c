@@ -90,7 +90,7 @@ static void join_kind(struct calibration *sum, const struct event_kind *more)
 static bool take(void *context, uint64_t task, void *buffer, const char *death)
 {
     const struct job *job = context;
-    const struct known_findings *known = &job->settings->known;
+    const struct known_findings *known = &job->settings->limits.known;
     struct calibration_result *result = job->result;
     struct slot *slot = buffer;
 
@@ -133,7 +133,7 @@ static bool show_progress(void *context)
     const uint64_t passed_us = cli_wall_us() - job->start_us;
     const bool reminds = passed_us >= job->reminded_us + REMIND_US && !job->settings->quiet;
 
-    if (!job->settings->json && (job->on_terminal || reminds)) {
+    if (!job->settings->limits.json && (job->on_terminal || reminds)) {
         job->reminded_us = passed_us;
         fprintf(stderr, "%scalibrating: %llu of %llu runs are done after %llu s%s",
                 job->on_terminal ? CLI_PROGRESS_BEGIN : "", (unsigned long long)job->result->runs,
@@ -160,8 +160,8 @@ bool calibration_run(const struct campaign_settings *settings, struct calibratio
     struct job job = {.settings = settings,
                       .result = result,
                       .start_us = cli_wall_us(),
-                      .on_terminal = !settings->json && isatty(STDERR_FILENO) != 0};
-    struct workers_plan plan = {.jobs = (uint32_t)settings->jobs,
+                      .on_terminal = !settings->limits.json && isatty(STDERR_FILENO) != 0};
+    struct workers_plan plan = {.jobs = workers_count(settings->limits.jobs),
                                 .window = CALIBRATION_RUNS,
                                 .slot_bytes = sizeof(struct slot),
                                 .cpu_s = CAMPAIGN_WORLD_CPU_S,

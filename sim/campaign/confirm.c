@@ -9,6 +9,7 @@
 #include "sim/scenario/violated.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
+#include "sim/search/workers.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -60,13 +60,14 @@ static enum explore_end reason_to_stop(const struct explore_search *search)
 
         failed += outcomes[EXPLORE_VIOLATED] + outcomes[EXPLORE_BEYOND];
     }
-    if (settings->findings > 0 && failed >= settings->findings) {
+    if (settings->limits.findings > 0 && failed >= settings->limits.findings) {
         return EXPLORE_FOUND_ENOUGH;
     }
     if (stop_asked()) {
         return EXPLORE_INTERRUPTED;
     }
-    return settings->budget_us > 0 && cli_wall_us() - search->start_us >= settings->budget_us
+    return settings->limits.budget_us > 0 &&
+                   cli_wall_us() - search->start_us >= settings->limits.budget_us
                ? EXPLORE_TIMED_OUT
                : EXPLORE_COMPLETE;
 }
@@ -125,7 +126,7 @@ void explore_jobs_play(struct explore_search *search, uint32_t depth)
                         .shown_us = cli_wall_us(),
                         .show = isatty(STDERR_FILENO) != 0};
     const struct workers_plan plan = {.count = loop.stage->units,
-                                      .jobs = (uint32_t)search->settings->jobs,
+                                      .jobs = workers_count(search->settings->limits.jobs),
                                       .slot_bytes = sizeof(struct explore_tally),
                                       .context = &loop,
                                       .work = play_unit,

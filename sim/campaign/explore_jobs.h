@@ -3,16 +3,16 @@
 #define SIM_CAMPAIGN_EXPLORE_JOBS_H
 
 #include "sim/search/explore/explore.h"
+#include "sim/search/limits.h"
 
 struct explore_settings {
-    const char *file, *save, *junit;
+    const char *file;
+    struct search_limits limits;
     struct explore_options options;
     char scope[1000];  /* --window, --gap, --faults and --for as they were given */
     uint32_t excepted; /* kinds that are left out because of the guest's template */
     uint32_t depth;
-    uint64_t jobs;
-    uint64_t budget_us, findings; /* 0: no limit */
-    bool json, print, strict;
+    bool print;
     bool warned; /* the parser has printed a warning */
 };
 

@@ -162,12 +162,12 @@ static void decide(const struct explore_search *search, const struct explore_tal
     const struct explore_plan *plan = explore_get_plan(search->explore);
     struct verdict_facts facts = {.guest = search->guest,
                                   .evidence = &sum->evidence,
-                                  .strict = settings->strict,
+                                  .strict = settings->limits.strict,
                                   .warned = settings->warned || plan->warning[0] != 0};
     struct verdict *verdict = &conclusion->verdict;
     struct text why;
 
-    facts.warned = guests_end(settings->strict) || facts.warned;
+    facts.warned = guests_end(settings->limits.strict) || facts.warned;
     if (plan->state == EXPLORE_READY && plan->warning[0] != 0) {
         fprintf(cli_message(), "%s: warning: %s\n", settings->file, plan->warning);
     }
@@ -210,9 +210,9 @@ static bool write_new(const struct explore_settings *settings, struct span text,
     len -= len > suffix && strcmp(name + len - suffix, FOLDERS_SUFFIX) == 0 ? suffix : 0;
     len = MIN(len, SAVED_NAME_MAX);
     for (uint32_t nth = 1; file == NULL; nth++) {
-        if (snprintf(path, PATH_MAX, "%s/%.*s-explored-%u" FOLDERS_SUFFIX, settings->save, (int)len,
-                     name, nth) >= PATH_MAX) {
-            cli_error(settings->save, "this name is too long; choose another directory");
+        if (snprintf(path, PATH_MAX, "%s/%.*s-explored-%u" FOLDERS_SUFFIX, settings->limits.save,
+                     (int)len, name, nth) >= PATH_MAX) {
+            cli_error(settings->limits.save, "this name is too long; choose another directory");
             return false;
         }
         file = fopen(path, "wbx");
@@ -333,7 +333,7 @@ static bool report_findings(const struct explore_search *search, const struct ex
 
         shown.reproduced =
             explore_replay(search->explore, shown.finding, &shown.found, &shown.story);
-        if (search->settings->save != NULL) {
+        if (search->settings->limits.save != NULL) {
             good = save(search, &shown) && good;
         }
         if (i == 0) {
@@ -578,7 +578,7 @@ static bool report_text(const struct explore_search *search, const struct explor
         fputs(off > 0 ? "\n" : "", stdout);
     }
     saved = report_findings(search, sum, NULL, first_saved);
-    if (sum->finding_count > 0 && settings->save == NULL) {
+    if (sum->finding_count > 0 && settings->limits.save == NULL) {
         fputs("  --save DIR writes each finding as a scenario file\n", stdout);
     }
     printf("%s: %s%s%s: %s\n", settings->file,
@@ -603,7 +603,7 @@ int explore_report(const struct explore_search *search)
     }
     decide(search, &sum, &conclusion);
     verdict = conclusion.verdict;
-    saved = (settings->json ? report_json : report_text)(search, &sum, &verdict, searched);
+    saved = (settings->limits.json ? report_json : report_text)(search, &sum, &verdict, searched);
     junit_case(settings->file, verdict.exit_code, verdict.why, cli_wall_us() - search->start_us);
     return saved ? verdict.exit_code : cli_worse(verdict.exit_code, CLI_USAGE);
 }

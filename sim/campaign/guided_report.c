@@ -23,7 +23,7 @@ void guided_report_begin(struct guided_report *report, const struct campaign_set
     report->sum.guided = true;
     report->sum.byzantine.wanted = settings->byzantine;
     report->start_us = cli_wall_us();
-    report->show = !settings->json && isatty(STDERR_FILENO) != 0;
+    report->show = !settings->limits.json && isatty(STDERR_FILENO) != 0;
     campaign_options_print(settings, report->sum.world, sizeof(report->sum.world));
 }
 
@@ -56,8 +56,9 @@ static void progress(struct guided_report *report)
         fprintf(stderr, " of %llu", (unsigned long long)more + report->corpus_count);
     }
     fprintf(stderr, " worlds, %llu", (unsigned long long)((now_us - report->start_us) / 1000000));
-    if (report->settings->budget_us > 0) {
-        fprintf(stderr, " of %llu", (unsigned long long)(report->settings->budget_us / 1000000));
+    if (report->settings->limits.budget_us > 0) {
+        fprintf(stderr, " of %llu",
+                (unsigned long long)(report->settings->limits.budget_us / 1000000));
     }
     fprintf(stderr, " s, ");
     print_reached(stderr, report);
@@ -86,9 +87,9 @@ static bool write_finding(const struct campaign_settings *settings, const struct
     struct bytes text;
     bool good;
 
-    if (settings->save != NULL || settings->corpus == NULL) {
+    if (settings->limits.save != NULL || settings->corpus == NULL) {
         snprintf(directory, sizeof(directory), "%s",
-                 settings->save != NULL ? settings->save : "findings");
+                 settings->limits.save != NULL ? settings->limits.save : "findings");
     } else {
         snprintf(directory, sizeof(directory), "%s/findings", settings->corpus);
     }
@@ -146,7 +147,7 @@ static void save_another(const struct guided_report *report, const struct guided
 
     kind.first_seed = report->sum.worlds;
     progress_clear(report);
-    if (write_finding(settings, &slot->genome, hash, &kind) && !settings->json &&
+    if (write_finding(settings, &slot->genome, hash, &kind) && !settings->limits.json &&
         !settings->quiet) {
         print_kind(&kind);
     }
@@ -175,7 +176,7 @@ static void finding(struct guided_report *report, const struct guided_slot *slot
         kind->file[0] = 0;
         print_unsaved(slot, hash);
     }
-    if (!settings->json && !settings->quiet) {
+    if (!settings->limits.json && !settings->quiet) {
         print_kind(kind);
     }
 }
@@ -211,7 +212,7 @@ void guided_report_take(struct guided_report *report, const struct guided_slot *
     report->losses += outcome->lost ? 1 : 0;
     report->cost += outcome->cost;
     report->cpu_us += outcome->cpu_us;
-    if (report->settings->json && !report->settings->quiet) {
+    if (report->settings->limits.json && !report->settings->quiet) {
         print_world(report, slot, hash, fresh);
     }
     if (outcome->result != RUN_GOOD && !outcome->lost) {
@@ -334,13 +335,13 @@ int guided_report_end(struct guided_report *report)
 
     progress_clear(report);
     report->sum.wall_us = cli_wall_us() - report->start_us;
-    for (uint32_t i = 0; i < report->sum.groups.count && settings->save != NULL; i++) {
+    for (uint32_t i = 0; i < report->sum.groups.count && settings->limits.save != NULL; i++) {
         if (report->findings[i].shrinks && report->sum.groups.at[i].file[0] != 0 && !stop_asked()) {
             shrink(report, &report->sum.groups.at[i], &report->findings[i]);
         }
     }
     campaign_report_close(&report->sum, settings);
-    if (settings->json) {
+    if (settings->limits.json) {
         print_summary_json(report);
     } else {
         print_summary(report);
@@ -350,7 +351,7 @@ int guided_report_end(struct guided_report *report)
     report->sum.first = settings->first;
     report->sum.last =
         settings->seeds_given ? settings->last : settings->first + report->sum.worlds;
-    for (uint32_t i = 0; i < report->sum.groups.count && !settings->json; i++) {
+    for (uint32_t i = 0; i < report->sum.groups.count && !settings->limits.json; i++) {
         if (report->findings[i].shrunk[0] != 0) {
             memcpy(report->sum.groups.at[i].file, report->findings[i].shrunk,
                    sizeof(report->sum.groups.at[i].file));

@@ -151,7 +151,7 @@ static bool take_example(void *context, uint64_t task, void *slot, const char *d
 static bool write_examples(struct page *page)
 {
     const struct workers_plan plan = {.count = page->count,
-                                      .jobs = (uint32_t)page->settings->jobs,
+                                      .jobs = workers_count(page->settings->limits.jobs),
                                       .slot_bytes = sizeof(enum campaign_written),
                                       .grace_ms = SHRINK_US / 1000,
                                       .context = page,

@@ -694,7 +694,7 @@ int campaign_merge(const struct campaign_settings *settings)
         }
         merge.sum.warned = merge.sum.warned || cli_options_have_warned();
         merge.sum.shard = (struct campaign_shard){0};
-        if (settings->json) {
+        if (settings->limits.json) {
             campaign_report_json(&merge.sum);
         } else {
             campaign_report_print(&merge.sum, settings->probes);

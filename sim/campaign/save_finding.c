@@ -77,8 +77,8 @@ static void shrink(const struct campaign_settings *settings, struct world_option
                                        .world = world,
                                        .view = kind->view,
                                        .view_world = kind->view,
-                                       .jobs = (uint32_t)settings->jobs,
-                                       .known = &settings->known,
+                                       .jobs = settings->limits.jobs,
+                                       .known = &settings->limits.known,
                                        .has_reported = true};
 
     ask.seeded = false;
@@ -165,7 +165,7 @@ void campaign_save(const struct campaign_settings *settings, const struct campai
 {
     const struct decimal seed = decimal_u64(kind->first_seed);
     struct world_options ask = campaign_only(&settings->ask, kind->only);
-    struct campaign_claim claim = {.directory = settings->save,
+    struct campaign_claim claim = {.directory = settings->limits.save,
                                    .name = kind->name,
                                    .id = seed.at,
                                    .ending = shrinks ? SAVED_REPORTED_ENDING : ".scn",

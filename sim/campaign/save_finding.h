@@ -4,7 +4,7 @@
 
 #include "sim/campaign/summary.h"
 
-/* Write the first world of a kind into settings->save, and shrink it if `shrinks`. With
+/* Write the first world of a kind into the folder of --save, and shrink it if `shrinks`. With
  * campaign_tells_shrunk, that sets kind->shrunk, and prints the shrunk lines if the kind is `told`.
  * On failure it prints the reason, and sets kind->file to "". */
 void campaign_save(const struct campaign_settings *settings, const struct campaign_report *report,

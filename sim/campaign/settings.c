@@ -2,9 +2,7 @@
 
 #include "base/strings.h"
 #include "command/command.h"
-#include "command/files.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 void campaign_options_print(const struct campaign_settings *settings, char *text, size_t capacity)
@@ -41,7 +39,8 @@ void campaign_options_print(const struct campaign_settings *settings, char *text
         cli_shell_word(&word, settings->ask.with);
         fprintf(out, " --with %s", with);
     }
-    if (!settings->strict && !settings->merge) { /* with programs, it also changes the worlds */
+    if (!settings->limits.strict &&
+        !settings->merge) { /* with programs, it also changes the worlds */
         fprintf(out, " --no-strict");
     }
     if (settings->ask.base != NULL) {
@@ -84,27 +83,4 @@ bool campaign_plants_bug(const struct campaign_settings *settings)
         }
     }
     return false;
-}
-
-bool campaign_take_known(const char *path, struct known_findings *known,
-                         char options[CAMPAIGN_WORLD_BYTES])
-{
-    const size_t len = strlen(options);
-    const char *mistake;
-    struct cli_text file;
-    struct text rest;
-    uint32_t number;
-
-    text_init(&rest, options + len, CAMPAIGN_WORLD_BYTES - len);
-    text_str(&rest, " --known ");
-    cli_shell_word(&rest, path);
-    if (!cli_read_text(path, &file)) {
-        return false;
-    }
-    mistake = known_parse(span_make(file.at, file.len), known, &number);
-    if (mistake != NULL) {
-        fprintf(cli_message(), "%s:%u: %s\n", path, number, mistake);
-    }
-    free(file.at);
-    return mistake == NULL;
 }

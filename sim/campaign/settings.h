@@ -3,7 +3,7 @@
 #define SIM_CAMPAIGN_SETTINGS_H
 
 #include "sim/campaign/world.h"
-#include "sim/finding/known.h"
+#include "sim/search/limits.h"
 
 #define CAMPAIGN_WORLD_BYTES \
     (4 * CAMPAIGN_WITH_BYTES + 600u) /* a quote takes four bytes in a shell word */
@@ -16,18 +16,16 @@ struct campaign_shard {
 struct campaign_settings {
     struct world_options ask;
     const struct calibration_result *calibration; /* NULL without dense worlds */
-    const char *profile, *save, *report, *corpus, *junit, *seeds;
-    struct known_findings known;
-    char known_options[CAMPAIGN_WORLD_BYTES]; /* " --known FILE" for each file */
-    kind_set omit;                            /* as given; ask.omit adds what they imply */
-    uint32_t only;                            /* see CAMPAIGN_ROW_SEVERAL */
+    struct search_limits limits;
+    const char *profile, *report, *corpus, *seeds;
+    kind_set omit;  /* as given; ask.omit adds what they imply */
+    uint32_t only;  /* see CAMPAIGN_ROW_SEVERAL */
     uint64_t table; /* so many seeds at the start of the whole range get trials */
     bool byzantine; /* see campaign_is_byzantine */
-    uint64_t first, last, findings, budget_us, jobs;
+    uint64_t first, last;
     uint64_t whole_first, whole_last; /* the range that first..last is a shard of */
     struct campaign_shard shard;
-    bool seeds_given, view, plain, print, timeline, stacks, probes, json, quiet, merge, strict,
-        guided;
+    bool seeds_given, view, plain, print, timeline, stacks, probes, quiet, merge, guided;
     char **files; /* of --merge */
     uint32_t file_count;
 };
@@ -36,8 +34,5 @@ struct campaign_settings {
 void campaign_options_print(const struct campaign_settings *settings, char *text, size_t capacity);
 /* Whether --with selects a deliberate bug of the guest. */
 bool campaign_plants_bug(const struct campaign_settings *settings);
-/* Read a file of --known, and append that option to `options`. Prints an error on failure. */
-bool campaign_take_known(const char *path, struct known_findings *known,
-                         char options[CAMPAIGN_WORLD_BYTES]);
 
 #endif

@@ -2,20 +2,17 @@
 
 #include "base/minmax.h"
 #include "command/command.h"
-#include "command/cores.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 
 #include <string.h>
-#include <unistd.h>
 
 /* The default budget of CPU time is a minute, or a hundred times the first run if that is more, so
  * that slow programs are shrunk too. Measuring the result may take half as much again. */
 #define BUDGET_US   60000000u
 #define BUDGET_RUNS 100u
-#define REMIND_US   30000000u /* without a terminal */
 
 static uint64_t spent_us(void *context)
 {
@@ -46,15 +43,12 @@ static bool is_known(void *context, const struct scenario *scenario,
 static bool may_continue(void *context, const struct shrink_state *state)
 {
     struct shrink_watch *watch = context;
-    uint64_t now_us = cli_wall_us();
 
-    if ((watch->show || cli_traits().runs_are_costly) &&
-        now_us - watch->shown_us > (watch->show ? 200000 : REMIND_US)) {
-        watch->shown_us = now_us;
-        fprintf(stderr, "%sshrinking: %llu runs, %u lines, %llu s; Ctrl-C keeps the result%s",
-                watch->show ? CLI_PROGRESS_BEGIN : "", (unsigned long long)state->runs,
-                state->lines, (unsigned long long)((now_us - watch->start_us) / 1000000),
-                watch->show ? CLI_PROGRESS_END : "\n");
+    if (progress_is_due(&watch->progress)) {
+        progress_print(&watch->progress,
+                       "shrinking: %llu runs, %u lines, %llu s; Ctrl-C keeps the result",
+                       (unsigned long long)state->runs, state->lines,
+                       (unsigned long long)((cli_wall_us() - watch->start_us) / 1000000));
     }
     return (shrink_watch_has_time(watch) ||
             (state->measures && spent_us(watch) < watch->budget_us + watch->reserve_us)) &&
@@ -128,12 +122,14 @@ static uint32_t first(void *context, const struct shrink_tasks *tasks, void *slo
 void shrink_watch_begin(struct shrink_watch *watch, uint64_t budget_us, uint32_t jobs,
                         struct shrink_options *options)
 {
+    const enum progress_place place =
+        cli_traits().runs_are_costly ? PROGRESS_ALSO_IN_LOG : PROGRESS_ON_TERMINAL;
+
     *watch = (struct shrink_watch){.start_us = cli_wall_us(),
-                                   .shown_us = cli_wall_us(),
                                    .start_cpu_us = cli_cpu_us(),
                                    .budget_us = budget_us,
-                                   .jobs = jobs > 0 ? jobs : cli_cores(),
-                                   .show = isatty(STDERR_FILENO) != 0};
+                                   .jobs = workers_count(jobs),
+                                   .progress = progress_begin(place)};
     options->may_continue = may_continue;
     options->first = first;
     options->spent_us = spent_us;
@@ -144,7 +140,5 @@ void shrink_watch_begin(struct shrink_watch *watch, uint64_t budget_us, uint32_t
 
 void shrink_watch_end(const struct shrink_watch *watch)
 {
-    if (watch->show) {
-        fprintf(stderr, "\r\033[K");
-    }
+    progress_clear(&watch->progress);
 }

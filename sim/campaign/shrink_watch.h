@@ -2,19 +2,20 @@
 #ifndef SIM_CAMPAIGN_SHRINK_WATCH_H
 #define SIM_CAMPAIGN_SHRINK_WATCH_H
 
+#include "command/progress.h"
 #include "sim/finding/known.h"
 #include "sim/report/shrunk.h"
 #include "sim/search/shrink/shrink.h"
 
 struct shrink_watch {
-    uint64_t start_us, shown_us;
+    uint64_t start_us;
     uint64_t start_cpu_us;
     uint64_t budget_us;  /* of CPU time; 0 until the first run has shown what the default is */
     uint64_t workers_us; /* without the trials that ran ahead in vain, which depend on `jobs` */
     uint64_t reserve_us; /* beyond a default budget, for measuring how often the result fails */
     const struct known_findings *known; /* may be NULL */
     uint32_t jobs;
-    bool show;
+    struct progress progress;
     const struct cli_shrunk *file; /* gets the smallest text so far; set it before shrinking */
 };
 

@@ -310,7 +310,7 @@ static void put_next(const struct campaign_report *report, const struct campaign
     }
     campaign_options_again(report->world, kind == NULL ? CAMPAIGN_ROW_SEVERAL : kind->only, world);
     text_format(command, "%s%s %s%s", cli_again("fuzz"), report->guided ? " --guided" : "", world,
-                settings->known_options);
+                settings->limits.known_options);
     if (settings->corpus != NULL) {
         text_str(command, " --corpus ");
         cli_shell_word(command, settings->corpus);
@@ -327,7 +327,7 @@ static void put_next(const struct campaign_report *report, const struct campaign
 static void print_closing(const struct campaign_report *report,
                           const struct campaign_settings *settings, const struct verdict *verdict)
 {
-    char buffer[COMMAND_BYTES + CAMPAIGN_WORLD_BYTES];
+    char buffer[COMMAND_BYTES + SEARCH_KNOWN_OPTIONS_BYTES];
     const uint32_t sheltered = random_sheltered_servers(&settings->ask);
     struct closing closing = {.verdict = verdict,
                               .evidence = &report->evidence,
@@ -361,7 +361,7 @@ static void print_closing(const struct campaign_report *report,
 int campaign_report_conclude(const struct campaign_report *report,
                              const struct campaign_settings *settings, int error)
 {
-    const bool strict = settings->strict;
+    const bool strict = settings->limits.strict;
     struct verdict_facts facts = {
         .guest = campaign_guest(),
         .evidence = &report->evidence,
@@ -403,7 +403,7 @@ int campaign_report_conclude(const struct campaign_report *report,
     cli_conclude(&facts, NULL, &verdict);
     ENSURE(report->found == 0 || verdict.exit_code != CLI_OK); /* a finding never passes */
     junit_case(report->world, verdict.exit_code, verdict.why, report->wall_us);
-    if (!settings->json) {
+    if (!settings->limits.json) {
         print_closing(report, settings, &verdict);
     }
     return verdict.exit_code;
@@ -488,7 +488,7 @@ void campaign_report_close(struct campaign_report *report, const struct campaign
     tested.hash = base == NULL ? tested.hash : hash_bytes(base->text, tested.hash);
     cli_tested_set(&tested);
     snprintf(report->file, sizeof(report->file), "%s", base == NULL ? "" : base->file);
-    report->warned = (!stop_asked() && guests_end(settings->strict)) || report->warned ||
+    report->warned = (!stop_asked() && guests_end(settings->limits.strict)) || report->warned ||
                      (base != NULL && base->problem_count > 0) || cli_options_have_warned();
 }
 

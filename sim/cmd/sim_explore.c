@@ -1,9 +1,7 @@
 #include "sim/campaign/explore_jobs.h"
 
 #include "base/mem.h"
-#include "base/minmax.h"
 #include "base/quantity.h"
-#include "command/cores.h"
 #include "command/files.h"
 #include "sim/campaign/explore_report.h"
 #include "sim/cmd/commands.h"
@@ -61,16 +59,16 @@ static const struct cli_option options_table[] = {
     [OPTION_SEED] = {"seed", 0, "N",
                      "random seed for network and disk behaviour (default: the first seed\n"
                      "of the `fuzz` line, or none)"},
-    [OPTION_SAVE] = {"save", 0, "DIR", "write the first finding of each kind to DIR as a scenario"},
-    [OPTION_FINDINGS] = {"findings", 0, "N", "stop once N runs have failed (default: no limit)"},
-    [OPTION_BUDGET] = {"budget", 0, "TIME", "time limit, such as 60s or 5m (default: none)"},
-    [OPTION_JOBS] = {"jobs", 'j', "N", "number of worker processes (default: one per core)"},
+    [OPTION_SAVE] = SAVE_OPTION("write the first finding of each kind to DIR as a scenario"),
+    [OPTION_FINDINGS] = FINDINGS_OPTION("stop once N runs have failed (default: no limit)"),
+    [OPTION_BUDGET] = BUDGET_OPTION("time limit, such as 60s or 5m (default: none)"),
+    [OPTION_JOBS] = JOBS_OPTION("number of worker processes (default: one per core)"),
     [OPTION_BRUTE_FORCE] = {"brute-force", 0, NULL,
                             "also inject the faults that are equivalent to another one, and\n"
                             "start each run from the beginning (slower)"},
     [OPTION_PRINT] = {"print", 0, NULL,
                       "only print the scenario to which the extra faults are added"},
-    [OPTION_JSON] = {"json", 0, NULL, "print the result as one JSON object"},
+    [OPTION_JSON] = JSON_OPTION("print the result as one JSON object"),
     [OPTION_STRICT] = STRICT_OPTION,
     [OPTION_NO_STRICT] = NO_STRICT_OPTION,
     [OPTION_JUNIT] = JUNIT_OPTION,
@@ -175,31 +173,21 @@ static bool take_option(struct explore_settings *settings, enum explore_option o
         return parse_durations(value, &settings->options);
     case OPTION_SEED:
         return cli_number("seed", value, 1, INT64_MAX, &settings->options.seed);
-    case OPTION_SAVE:
-        settings->save = value;
-        break;
-    case OPTION_FINDINGS:
-        return cli_number("findings", value, 1, UINT64_MAX, &settings->findings);
-    case OPTION_BUDGET:
-        return cli_time("budget", value, &settings->budget_us);
-    case OPTION_JOBS:
-        return cli_number("jobs", value, 1, CLI_JOBS_MAX, &settings->jobs);
     case OPTION_BRUTE_FORCE:
         settings->options.every_point = true;
         break;
     case OPTION_PRINT:
         settings->print = true;
         break;
+    case OPTION_SAVE:
+    case OPTION_FINDINGS:
+    case OPTION_BUDGET:
+    case OPTION_JOBS:
     case OPTION_JSON:
-        settings->json = true;
-        break;
     case OPTION_STRICT:
     case OPTION_NO_STRICT:
-        settings->strict = option == OPTION_STRICT;
-        break;
     case OPTION_JUNIT:
-        settings->junit = value;
-        break;
+        return search_limits_take(&settings->limits, &options_table[option], value);
     }
     return true;
 }
@@ -234,7 +222,7 @@ static int parse_settings(const struct cli_command *command, int argc, char **ar
         cli_error(command->name, "expected a FILE (see --help)");
     } else if (settings->depth == 1 && settings->options.gap_us != UINT64_MAX) {
         cli_error("--gap", "this option requires --pairs");
-    } else if (settings->print && (settings->json || settings->save != NULL)) {
+    } else if (settings->print && (settings->limits.json || settings->limits.save != NULL)) {
         cli_error("--print", "this option injects no fault, so --json and --save do not apply");
     } else {
         return CLI_OK;
@@ -343,21 +331,20 @@ static int sim_explore_main(const struct cli_command *command, int argc, char **
                                                     .until_us = UINT64_MAX,
                                                     .gap_us = UINT64_MAX},
                                         .depth = 1,
-                                        .strict = true,
-                                        .jobs = MIN(cli_cores(), CLI_JOBS_MAX)};
+                                        .limits.strict = true};
     int result = parse_settings(command, argc, argv, &settings);
     struct scenario *scenario;
 
     if (result != CLI_OK) {
         return result == CLI_HELP ? CLI_OK : result;
     }
-    if (settings.junit != NULL && !junit_begin(settings.junit, command->name)) {
+    if (settings.limits.junit != NULL && !junit_begin(settings.limits.junit, command->name)) {
         return CLI_USAGE;
     }
     scenario = cli_scenario(settings.file, true);
     if (scenario == NULL || !cli_can_be_built(scenario) || !cli_use_programs(&scenario, 1) ||
         !complete_settings(&settings, scenario) ||
-        (settings.save != NULL && !cli_can_fill(settings.save))) {
+        (settings.limits.save != NULL && !cli_can_fill(settings.limits.save))) {
         result = CLI_USAGE;
     } else {
         result = explore_file(&settings, scenario);

@@ -43,7 +43,7 @@ struct slot {
 
 static uint64_t deadline_us(const struct campaign *campaign)
 {
-    const uint64_t budget_us = campaign->settings->budget_us;
+    const uint64_t budget_us = campaign->settings->limits.budget_us;
 
     return budget_us == 0 ? UINT64_MAX : campaign->start_us + budget_us;
 }
@@ -67,7 +67,7 @@ static bool play(void *context, uint64_t task, void *buffer)
     }
     ask = campaign_only(&ask, outcome->only);
     return !campaign_is_finding(outcome) || settings->plain ||
-           campaign_find_known(&settings->known, outcome) < settings->known.count ||
+           campaign_find_known(&settings->limits.known, outcome) < settings->limits.known.count ||
            campaign_needs(&ask, &campaign->text, outcome, deadline_us(campaign)) || stop_asked();
 }
 
@@ -79,13 +79,13 @@ static void print_share(const struct campaign *campaign, uint64_t now_us)
     const struct campaign_settings *settings = campaign->settings;
     uint64_t seeds = settings->last - settings->first + 1;
     uint64_t passed_s = (now_us - campaign->start_us) / 1000000;
-    uint64_t budget_s = settings->budget_us / 1000000;
+    uint64_t budget_s = settings->limits.budget_us / 1000000;
 
     if (settings->seeds_given) {
         fprintf(stderr, " of %llu", (unsigned long long)seeds);
     }
     fprintf(stderr, " worlds, ");
-    if (settings->budget_us > 0) {
+    if (settings->limits.budget_us > 0) {
         fprintf(stderr, "%llu of %llu s, ", (unsigned long long)passed_s,
                 (unsigned long long)budget_s);
     }
@@ -143,10 +143,10 @@ static kind_set needs_of(const struct campaign *campaign, const struct campaign_
 static void tell_kind(struct campaign *campaign, struct finding_group *kind)
 {
     const struct campaign_settings *settings = campaign->settings;
-    const bool saves = settings->save != NULL && kind->result != RUN_UNDECIDED;
+    const bool saves = settings->limits.save != NULL && kind->result != RUN_UNDECIDED;
     const bool waits = saves && campaign_tells_shrunk(&settings->ask.traits, kind);
 
-    kind->told = !settings->json && !settings->quiet;
+    kind->told = !settings->limits.json && !settings->quiet;
     fprintf(stderr, "%s", campaign->show ? "\r\033[K" : "");
     if (kind->told && !(waits && finding_is_guessed(kind->story.cause))) {
         campaign_kind_print_title(stdout, kind);
@@ -181,7 +181,7 @@ static void save_others(struct campaign *campaign)
 {
     const struct campaign_report *report = &campaign->report;
 
-    for (uint32_t i = 0; campaign->settings->save != NULL && i < report->groups.count; i++) {
+    for (uint32_t i = 0; campaign->settings->limits.save != NULL && i < report->groups.count; i++) {
         struct finding_group *others[OTHERS_SHOWN];
 
         for (uint32_t left = others_choose(report->others, &report->groups.at[i], others);
@@ -200,7 +200,7 @@ static void finding(struct campaign *campaign, const struct campaign_outcome *ou
 
     if (kind == NULL || kind->count > 1) {
         if (kind != NULL && campaign_is_finding(outcome) && outcome->result != RUN_INVALID &&
-            kind->count <= SEEDS_NAMED && !settings->json && !settings->quiet) {
+            kind->count <= SEEDS_NAMED && !settings->limits.json && !settings->quiet) {
             printf("seed %llu violates %s, too\n", (unsigned long long)outcome->seed,
                    finding_put_title(outcome->name, &outcome->story, title));
             fflush(stdout);
@@ -211,7 +211,7 @@ static void finding(struct campaign *campaign, const struct campaign_outcome *ou
     kind->view = settings->view;
     kind->died = outcome->died;
     kind->slow = outcome->cpu_us >= SLOW_WORLD_US;
-    if (settings->findings != 0 && campaign->report.found >= settings->findings) {
+    if (settings->limits.findings != 0 && campaign->report.found >= settings->limits.findings) {
         campaign->last = kind; /* the workers must not run further worlds while it is shrunk */
     } else {
         tell_kind(campaign, kind);
@@ -283,9 +283,9 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
         report->probes[i] += slot->probes[i];
     }
     campaign_report_take(report, outcome, "seed", outcome->seed, campaign->show);
-    known = campaign_find_known(&settings->known, outcome);
-    if (settings->json && !settings->quiet) {
-        print_outcome(outcome, known < settings->known.count, settings->probes);
+    known = campaign_find_known(&settings->limits.known, outcome);
+    if (settings->limits.json && !settings->quiet) {
+        print_outcome(outcome, known < settings->limits.known.count, settings->probes);
     }
     if (outcome->lost && !settings->byzantine && !report->warned) {
         report->warned = true;
@@ -293,13 +293,14 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
                   "a world has more Byzantine servers than the protocol tolerates, so "
                   "its violation is no finding; use --profile byzantine for such worlds");
     }
-    if (known < settings->known.count) {
-        (void)known_add(&report->known, settings->known.at[known].text, 1, outcome->seed);
+    if (known < settings->limits.known.count) {
+        (void)known_add(&report->known, settings->limits.known.at[known].text, 1, outcome->seed);
     } else if (outcome->result != RUN_GOOD) {
         finding(campaign, outcome);
     }
     progress(campaign, false);
-    if (ferror(stdout) != 0 || (settings->findings != 0 && report->found >= settings->findings)) {
+    if (ferror(stdout) != 0 ||
+        (settings->limits.findings != 0 && report->found >= settings->limits.findings)) {
         return false;
     }
     if (cli_wall_us() <= deadline_us(campaign)) {
@@ -321,13 +322,13 @@ static bool take_calibration(struct campaign *campaign)
     if (outcome == NULL || outcome->seed == 0 || settings->shard.nth != 0) {
         return true;
     }
-    if (settings->json && !settings->quiet) {
+    if (settings->limits.json && !settings->quiet) {
         print_outcome(outcome, false, settings->probes);
     } else if (!settings->quiet) {
         printf("a calibration run has a finding:\n");
     }
     finding(campaign, outcome);
-    return settings->findings != 1;
+    return settings->limits.findings != 1;
 }
 
 static void run_worlds(struct campaign *campaign)
@@ -336,7 +337,7 @@ static void run_worlds(struct campaign *campaign)
     struct campaign_report *report = &campaign->report;
     const uint32_t runs = settings->ask.late_timers ? 1 + CAMPAIGN_EXACT_WORLDS : 1;
     const struct workers_plan plan = {.count = settings->last - settings->first + 1,
-                                      .jobs = (uint32_t)settings->jobs,
+                                      .jobs = workers_count(settings->limits.jobs),
                                       .slot_bytes =
                                           sizeof(struct slot) + settings->ask.guest->probe_count *
                                                                     sizeof(campaign_probes),
@@ -369,7 +370,7 @@ static int conclude_campaign(struct campaign *campaign)
     const struct campaign_settings *settings = campaign->settings;
 
     campaign_report_close(&campaign->report, settings);
-    if (settings->json) {
+    if (settings->limits.json) {
         campaign_report_json(&campaign->report);
     } else {
         campaign_report_print(&campaign->report, settings->probes);
@@ -388,12 +389,12 @@ int cli_fuzz_campaign(const struct campaign_settings *settings)
         .report = {.first = settings->whole_first,
                    .last = settings->whole_last,
                    .shard = settings->shard,
-                   .known = settings->known,
+                   .known = settings->limits.known,
                    .others = &others,
                    .probes = calloc(settings->ask.guest->probe_count + 1u, sizeof(campaign_probes)),
                    .byzantine.wanted = settings->byzantine},
         .start_us = cli_wall_us(),
-        .show = !settings->json && isatty(STDERR_FILENO) != 0};
+        .show = !settings->limits.json && isatty(STDERR_FILENO) != 0};
     struct mem_heap heap;
     int result;
 

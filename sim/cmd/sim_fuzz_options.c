@@ -1,7 +1,5 @@
 #include "sim/cmd/sim_fuzz_options.h"
 
-#include "base/minmax.h"
-#include "command/cores.h"
 #include "command/files.h"
 #include "sim/campaign/calibrate.h"
 #include "sim/campaign/guided.h"
@@ -85,18 +83,18 @@ static const struct cli_option fuzz_options[] = {
          "range of seeds to run; A.. runs until the time budget is used up (default: 1..)"},
     [FUZZ_SHARD] = {"shard", 0, "I/N",
                     "split the seed range into N equal parts and run part I, counted from 0"},
-    [FUZZ_FINDINGS] = {"findings", 0, "N", "stop after N findings"},
-    [FUZZ_KNOWN] = {"known", 0, "FILE",
-                    "only count the findings whose titles contain a line of FILE, and search\n"
-                    "for others (docs/simulate/findings.md)"},
+    [FUZZ_FINDINGS] = FINDINGS_OPTION("stop after N findings"),
+    [FUZZ_KNOWN] =
+        KNOWN_OPTION("only count the findings whose titles contain a line of FILE, and search\n"
+                     "for others (docs/simulate/findings.md)"),
     [FUZZ_PLAIN] = {"plain", 0, NULL,
                     "skip the extra runs that determine which faults a finding needs"},
-    [FUZZ_BUDGET] = {"budget", 0, "TIME",
-                     "time limit, such as 60s, 5m or 8h (default: 60s, or none with --seeds)"},
-    [FUZZ_JOBS] = {"jobs", 'j', "N", "number of worker processes (default: one per core)"},
-    [FUZZ_SAVE] = {"save", 0, "DIR",
-                   "shrink the first finding of each group, and save it in DIR with its whole\n"
-                   "world; no existing file is replaced (docs/simulate/regressions.md)"},
+    [FUZZ_BUDGET] =
+        BUDGET_OPTION("time limit, such as 60s, 5m or 8h (default: 60s, or none with --seeds)"),
+    [FUZZ_JOBS] = JOBS_OPTION("number of worker processes (default: one per core)"),
+    [FUZZ_SAVE] =
+        SAVE_OPTION("shrink the first finding of each group, and save it in DIR with its whole\n"
+                    "world; no existing file is replaced (docs/simulate/regressions.md)"),
     [FUZZ_VIEW] = {"view", 0, NULL,
                    "with --save: also write an interactive HTML page for each saved scenario"},
     [FUZZ_TABLE] = {"table", 0, "N",
@@ -114,7 +112,7 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_PROBES] = {"probes", 0, NULL,
                      "report coverage and evidence: how many worlds reached each state, fault\n"
                      "and response, and how much each check judged"},
-    [FUZZ_JSON] = {"json", 0, NULL, "print one JSON object per world, then a JSON summary"},
+    [FUZZ_JSON] = JSON_OPTION("print one JSON object per world, then a JSON summary"),
     [FUZZ_QUIET] = {"quiet", 'q', NULL, "print only the summary"},
     [FUZZ_STRICT] = STRICT_OPTION,
     [FUZZ_NO_STRICT] = NO_STRICT_OPTION,
@@ -180,27 +178,19 @@ static bool option_set(struct campaign_settings *settings, enum fuzz_option opti
         return take_seeds(settings, value);
     case FUZZ_SHARD:
         return campaign_shard_parse(value, &settings->shard);
-    case FUZZ_FINDINGS:
-        return cli_number("findings", value, 1, UINT32_MAX, &settings->findings);
-    case FUZZ_KNOWN:
-        return campaign_take_known(value, &settings->known, settings->known_options);
-    case FUZZ_BUDGET:
-        return cli_time("budget", value, &settings->budget_us);
-    case FUZZ_JOBS:
-        return cli_number("jobs", value, 1, CLI_JOBS_MAX, &settings->jobs);
-    case FUZZ_SAVE:
-        settings->save = value;
-        return true;
     case FUZZ_CORPUS:
         settings->corpus = value;
         return true;
-    case FUZZ_JUNIT:
-        settings->junit = value;
-        return true;
+    case FUZZ_FINDINGS:
+    case FUZZ_KNOWN:
+    case FUZZ_BUDGET:
+    case FUZZ_JOBS:
+    case FUZZ_SAVE:
+    case FUZZ_JSON:
     case FUZZ_STRICT:
     case FUZZ_NO_STRICT:
-        settings->strict = option == FUZZ_STRICT;
-        return true;
+    case FUZZ_JUNIT:
+        return search_limits_take(&settings->limits, &fuzz_options[option], value);
     case FUZZ_GUIDED:
     case FUZZ_VIEW:
     case FUZZ_PLAIN:
@@ -208,7 +198,6 @@ static bool option_set(struct campaign_settings *settings, enum fuzz_option opti
     case FUZZ_TIMELINE:
     case FUZZ_STACKS:
     case FUZZ_PROBES:
-    case FUZZ_JSON:
     case FUZZ_QUIET:
     case FUZZ_MERGE:
         return true; /* see flags_set */
@@ -226,9 +215,8 @@ static void flags_set(struct campaign_settings *settings, uint64_t given)
     settings->timeline = (given & OPTION(TIMELINE)) != 0;
     settings->stacks = (given & OPTION(STACKS)) != 0;
     settings->probes = (given & OPTION(PROBES)) != 0;
-    settings->json = (given & OPTION(JSON)) != 0;
     settings->quiet = (given & OPTION(QUIET)) != 0;
-    settings->ask.strict = settings->strict && settings->ask.traits.has_commands;
+    settings->ask.strict = settings->limits.strict && settings->ask.traits.has_commands;
     settings->merge = (given & OPTION(MERGE)) != 0;
     settings->guided = (given & OPTION(GUIDED)) != 0;
     if ((given & OPTION(TABLE)) == 0) {
@@ -374,7 +362,7 @@ static bool settings_check(struct campaign_settings *settings, uint64_t given)
         if (settings->ask.traits.has_commands) {
             cli_error("--merge", "note: no program runs; the summaries name their own programs");
         }
-        return cli_options_accepted(settings->strict);
+        return cli_options_accepted(settings->limits.strict);
     }
     if (!campaign_is_possible() || !campaign_faulty_fits(&settings->ask) ||
         !worlds_use_programs(&settings->ask)) {
@@ -406,8 +394,9 @@ static bool settings_check(struct campaign_settings *settings, uint64_t given)
         cli_seeds_warn_if_single(settings->seeds);
     }
     warn_worlds(settings, given);
-    return cli_options_accepted(settings->strict) &&
-           (settings->save == NULL || settings->print || cli_can_fill(settings->save)) &&
+    return cli_options_accepted(settings->limits.strict) &&
+           (settings->limits.save == NULL || settings->print ||
+            cli_can_fill(settings->limits.save)) &&
            (settings->report == NULL || settings->print || campaign_html_ready(settings->report));
 }
 
@@ -531,14 +520,14 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         (settings->guided && !guided_program_enter(argc, argv))) {
         return CLI_USAGE;
     }
-    if (settings->junit != NULL && !junit_begin(settings->junit, command->name)) {
+    if (settings->limits.junit != NULL && !junit_begin(settings->limits.junit, command->name)) {
         return CLI_USAGE;
     }
     if (settings->merge != (settings->file_count > 0)) {
         refuse_files(command, settings);
         return CLI_USAGE;
     }
-    if (settings->view && settings->save == NULL) {
+    if (settings->view && settings->limits.save == NULL) {
         cli_error("--view", "this option requires --save DIR, the directory for the pages");
         return CLI_USAGE;
     }
@@ -556,8 +545,8 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
         cli_error("--shard", "there are more shards than seeds");
         return CLI_USAGE;
     }
-    if (!settings->seeds_given && !settings->merge && settings->budget_us == 0) {
-        settings->budget_us = 60000000;
+    if (!settings->seeds_given && !settings->merge && settings->limits.budget_us == 0) {
+        settings->limits.budget_us = 60000000;
     }
     return settings_check(settings, parse.given) ? CLI_OK : CLI_USAGE;
 }
@@ -590,10 +579,9 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
 {
     struct campaign_settings settings = {.ask = {.guest = campaign_guest()},
                                          .only = CAMPAIGN_ROW_SEVERAL,
-                                         .strict = true,
+                                         .limits.strict = true,
                                          .first = 1,
-                                         .last = LAST_SEED,
-                                         .jobs = MIN(cli_cores(), CLI_JOBS_MAX)};
+                                         .last = LAST_SEED};
     struct deferred *deferred = calloc((size_t)argc + 1, sizeof(*deferred));
     int result = CLI_USAGE;
 
@@ -609,7 +597,7 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
         settings.ask.omit = random_omit_stronger(settings.ask.guest, settings.omit);
         settings.ask = campaign_only(&settings.ask, settings.only);
         /* Minimising a corpus reports its findings, but is no test that owes evidence. */
-        settings.strict = settings.strict && !(settings.guided && settings.merge);
+        settings.limits.strict = settings.limits.strict && !(settings.guided && settings.merge);
         stop_catch();
         result = settings.guided  ? guided_campaign(&settings)
                  : settings.merge ? campaign_merge(&settings)

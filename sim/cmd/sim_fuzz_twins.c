@@ -92,7 +92,7 @@ static uint64_t count_schedules(const struct campaign_settings *settings,
         fprintf(cli_message(), "--seeds: there are only %llu schedules\n",
                 (unsigned long long)count);
         return 0;
-    } else if (count > UNLIMITED_MAX && !settings->seeds_given && settings->budget_us == 0 &&
+    } else if (count > UNLIMITED_MAX && !settings->seeds_given && settings->limits.budget_us == 0 &&
                !settings->print) {
         fprintf(cli_message(),
                 "--enumerate: there are %llu schedules, which is more than 10 million; use fewer "
@@ -119,7 +119,7 @@ bool cli_fuzz_enumerate_begin(struct campaign_settings *settings, bool profile_g
     settings->last = settings->seeds_given ? settings->last : count;
     settings->seeds_given = true;
     if (!settings->print) {
-        fprintf(settings->json ? stderr : stdout,
+        fprintf(settings->limits.json ? stderr : stdout,
                 "%llu schedules up to symmetry: %u of %u servers with a twin, %u %s%s\n",
                 (unsigned long long)count, space.twins, space.servers, space.rounds,
                 scn_has_rounds(settings->ask.guest) ? "round" : "period",

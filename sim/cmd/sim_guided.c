@@ -74,7 +74,7 @@ static void take(struct guided *guided, const struct guided_slot *slot)
     }
     guided->report.reached = search_reached(guided->search);
     guided_report_take(&guided->report, slot, result.hash, fresh);
-    if ((settings->findings != 0 && guided->report.sum.found >= settings->findings) ||
+    if ((settings->limits.findings != 0 && guided->report.sum.found >= settings->limits.findings) ||
         ferror(stdout) != 0) {
         guided->over = true;
     }
@@ -82,7 +82,7 @@ static void take(struct guided *guided, const struct guided_slot *slot)
 
 static bool is_time_up(const struct guided *guided)
 {
-    uint64_t budget_us = guided->settings->budget_us;
+    uint64_t budget_us = guided->settings->limits.budget_us;
 
     return budget_us > 0 && cli_wall_us() - guided->report.start_us > budget_us;
 }
@@ -128,7 +128,7 @@ static bool take_world(void *context, uint64_t task, void *buffer, const char *d
 /* Run `count` worlds: those of `files`, or new ones if it is NULL. Returns true if all have run. */
 static bool run_worlds(struct guided *guided, const struct genome_file *files, uint64_t count)
 {
-    uint32_t jobs = (uint32_t)guided->settings->jobs;
+    uint32_t jobs = workers_count(guided->settings->limits.jobs);
     const struct workers_plan plan = {.count = guided->over ? 0 : count,
                                       .jobs = jobs,
                                       .window = SLOTS_PER_JOB * MAX(jobs, JOBS_ALIKE),

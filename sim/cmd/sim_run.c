@@ -106,7 +106,7 @@ static int conclude_one(const struct sim_run *settings, const struct scenario *s
     struct verdict_facts facts = {.guest = scenario->guest,
                                   .evidence = &report->evidence,
                                   .worst = (int)report->result,
-                                  .strict = settings->strict,
+                                  .strict = settings->limits.strict,
                                   .warned = report->noop_count > 0,
                                   .inverted = report->inverted,
                                   .saved = scn_is_finding(scenario),
@@ -122,8 +122,9 @@ static int conclude_one(const struct sim_run *settings, const struct scenario *s
         return CLI_OK;
     }
     if (facts.worst == CLI_OK && !facts.interrupted &&
-        (settings->strict || is_hushed(settings) || (settings->quiet && !settings->json))) {
-        facts.warned = cli_complain(scenario->file, report, settings->strict);
+        (settings->limits.strict || is_hushed(settings) ||
+         (settings->quiet && !settings->limits.json))) {
+        facts.warned = cli_complain(scenario->file, report, settings->limits.strict);
     }
     note_replay(settings, &facts, finding_compare(scenario, report) == FINDING_SAME, report->seed);
     cli_conclude(&facts, scenario->file, &verdict);
@@ -156,12 +157,12 @@ static void compare_saved(const struct scenario *scenario, uint64_t seed, uint64
 static void print_tested(const struct sim_run *settings, const struct scenario *scenario,
                          const struct run_report *report)
 {
-    if (!settings->json && !settings->quiet) {
+    if (!settings->limits.json && !settings->quiet) {
         print_workload(settings, scenario, report);
         cli_commands_print(stdout, report->assertions, &report->evidence);
         cli_assertions_print(stdout, report->assertions);
     }
-    if (!settings->json) {
+    if (!settings->limits.json) {
         cli_print_checks_off(stdout, scenario->guest, &report->evidence);
     }
 }
@@ -194,14 +195,14 @@ struct played {
 
 static bool is_telling(const struct sim_run *settings)
 {
-    return !settings->json && !settings->quiet && settings->trace != SIM_TRACE_NONE;
+    return !settings->limits.json && !settings->quiet && settings->trace != SIM_TRACE_NONE;
 }
 
 /* Run a seed, and print its timeline unless `silent` is set. False if memory is short. */
 static bool play_seed(struct played *played, uint64_t seed, bool silent)
 {
     const struct sim_run *settings = played->settings;
-    const bool tracing = !silent && !settings->json && settings->trace >= SIM_TRACE_MESSAGES;
+    const bool tracing = !silent && !settings->limits.json && settings->trace >= SIM_TRACE_MESSAGES;
     struct play_context context = {
         .timeline = {.out = stdout,
                      .name_width = name_width(run_scenario(played->run)),
@@ -262,7 +263,7 @@ static void write_closing(FILE *out, const void *context, bool refused)
     const struct played *played = context;
     const struct scenario *scenario = run_scenario(played->run);
 
-    if (played->settings->json) {
+    if (played->settings->limits.json) {
         cli_json_run(out, scenario, &played->report, played->wall_us, refused);
     } else {
         cli_report_closing(out, scenario->file, &played->report, played->wall_us, refused);
@@ -286,7 +287,7 @@ static int play_one(struct sim_run *settings, struct run *run, uint64_t seed,
     if (!play_seed(&played, seed, false)) {
         return CLI_DEFECT;
     }
-    if (settings->json) {
+    if (settings->limits.json) {
         cli_json_add(sum, scenario->file, report, played.wall_us);
     } else if (!settings->quiet || report->result != RUN_GOOD) {
         cli_report_verdicts(stdout, scenario, report);
@@ -294,7 +295,7 @@ static int play_one(struct sim_run *settings, struct run *run, uint64_t seed,
                         CLI_STORY_REST | (is_telling(settings) ? 0 : CLI_STORY_FAULTS));
         advise_stacks(settings, scenario, report, sum == NULL);
     }
-    sim_keep_print_stacks(&played.keep, settings->json ? stderr : stdout);
+    sim_keep_print_stacks(&played.keep, settings->limits.json ? stderr : stdout);
     print_tested(settings, scenario, report);
     if (sum == NULL && has_passed(report)) {
         (void)write_outputs(&played);
@@ -359,7 +360,7 @@ static int repeat_for_outputs(const struct sim_run *settings, struct run *run,
     if (!play_seed(&played, seed, true)) {
         return CLI_DEFECT;
     }
-    sim_keep_print_stacks(&played.keep, settings->json ? stderr : stdout);
+    sim_keep_print_stacks(&played.keep, settings->limits.json ? stderr : stdout);
     return write_outputs(&played);
 }
 
@@ -374,7 +375,7 @@ static int show_failed(struct sim_run *settings, struct run *run, const struct c
                result->death);
         return CLI_OK;
     }
-    if (result->failed == 0 || settings->json || settings->quiet) {
+    if (result->failed == 0 || settings->limits.json || settings->quiet) {
         return repeat_for_outputs(settings, run, seeds, result);
     }
     if (play_one(settings, run, result->first_failed, NULL) == CLI_OK && !stop_asked()) {
@@ -396,7 +397,7 @@ static int conclude_seeds(const struct sim_run *settings, struct run *run,
         .worst = cli_worse((int)result->worst, result->unseen > 0 ? CLI_VIOLATED : CLI_OK),
         .inverted = seeds->must_fail,
         .saved = scn_is_finding(run_scenario(run)),
-        .strict = settings->strict,
+        .strict = settings->limits.strict,
         .interrupted = result->interrupted,
         .broken = result->broken};
     struct verdict verdict;
@@ -404,8 +405,8 @@ static int conclude_seeds(const struct sim_run *settings, struct run *run,
     if (result->broken != NULL) {
         cli_error(seeds->name, result->broken);
     } else if (facts.worst == CLI_OK && !facts.interrupted &&
-               (settings->strict || !settings->json)) {
-        facts.warned = cli_complain_seeds(run, result, settings->strict);
+               (settings->limits.strict || !settings->limits.json)) {
+        facts.warned = cli_complain_seeds(run, result, settings->limits.strict);
     }
     note_replay(settings, &facts, result->again, result->first_failed);
     cli_conclude(&facts, seeds->name, &verdict);
@@ -460,9 +461,9 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
                                     .last = last,
                                     .sabotage = settings->sabotage,
                                     .whole = first == last && saved_is_compared(scenario),
-                                    .progress = !settings->json,
+                                    .progress = !settings->limits.json,
                                     .must_fail = scenario->must != NULL && !scenario->must->lost,
-                                    .jobs = (uint32_t)settings->jobs,
+                                    .jobs = settings->limits.jobs,
                                     .name = scenario->file};
     struct seeds_context context = {
         .settings = settings, .run = run, .is_one = first == last, .last_us = cli_wall_us()};
@@ -471,17 +472,17 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
     bool passed;
     int code;
 
-    cli_seeds_play(run, &seeds, settings->json ? seed_done : NULL, &context, &result);
+    cli_seeds_play(run, &seeds, settings->limits.json ? seed_done : NULL, &context, &result);
     passed = result.failed + result.unseen == 0 && !result.interrupted;
     code = conclude_seeds(settings, run, &seeds, &result);
     code = cli_worse(code, show_failed(settings, run, &seeds, &result));
-    if (!settings->json && !settings->quiet && result.failed == 0 &&
+    if (!settings->limits.json && !settings->quiet && result.failed == 0 &&
         scn_measures_throughput(scenario)) {
         cli_report_workload_range(stdout, &result.workload);
     }
     if (is_hushed(settings) && passed) {
         cli_print_checks_off(stdout, scenario->guest, &result.evidence);
-    } else if (!settings->json && result.broken == NULL) {
+    } else if (!settings->limits.json && result.broken == NULL) {
         cli_print_isolation(stdout, &result.evidence);
         cli_print_checks_off(stdout, scenario->guest, &result.evidence);
         if (passed) {
@@ -506,8 +507,8 @@ static int compare_seeds(const struct sim_run *settings, const struct scenario *
     int result = CLI_OK;
 
     for (uint64_t seed = first; !stop_asked() && result != CLI_USAGE; seed++) {
-        result = cli_worse(
-            result, cli_host.programs->compare(scenario, seed, tolerance_us, settings->json));
+        result = cli_worse(result, cli_host.programs->compare(scenario, seed, tolerance_us,
+                                                              settings->limits.json));
         fflush(stdout);
         if (seed == last) {
             break;
@@ -569,7 +570,7 @@ static int play_nearby(struct sim_run *settings, const struct scenario *scenario
 /* A suite of regression tests prints one line for each. */
 static bool has_one_line(const struct sim_run *settings, const struct scenario *scenario)
 {
-    return sim_saved_is_confirmed(settings, scenario) && !settings->json &&
+    return sim_saved_is_confirmed(settings, scenario) && !settings->limits.json &&
            !sim_run_has_outputs(settings) && settings->trace <= SIM_TRACE_ROLES &&
            (settings->quiet || settings->files.count > 1);
 }
@@ -577,7 +578,8 @@ static bool has_one_line(const struct sim_run *settings, const struct scenario *
 /* The parser has printed its warnings. The file still runs, because it may show a violation. */
 static int judge_text(const struct sim_run *settings, const struct scenario *scenario, int code)
 {
-    if (code != CLI_OK || !settings->strict || scenario->problem_count == 0 || stop_asked()) {
+    if (code != CLI_OK || !settings->limits.strict || scenario->problem_count == 0 ||
+        stop_asked()) {
         return code;
     }
     cli_refuse_pass(scenario->file);
@@ -640,7 +642,7 @@ static struct span canary_check(const struct scenario *scenario)
 /* The first of the canary's own seeds that fails; if none does, the first of them. */
 static uint64_t canary_seed(const struct sim_run *settings, const struct scenario *scenario)
 {
-    struct cli_seeds seeds = {.jobs = (uint32_t)settings->jobs, .name = scenario->file};
+    struct cli_seeds seeds = {.jobs = settings->limits.jobs, .name = scenario->file};
     struct cli_seeds_result result = {0};
     struct run *run = cli_seeds_of(scenario, &seeds.first, &seeds.last) ? run_make(scenario) : NULL;
 
@@ -683,7 +685,7 @@ static int judge_passed_canary(const struct sim_run *settings, const struct scen
     }
     cli_error(scenario->file, "warning: its first line says that it must fail, but it did not; "
                               "restore the failure, or remove that comment");
-    return settings->strict ? CLI_USAGE : code;
+    return settings->limits.strict ? CLI_USAGE : code;
 }
 
 /* The exit codes of the files that have run. */
@@ -736,7 +738,8 @@ static void note_idle_jobs(const struct sim_run *settings, struct scenario *cons
                     sim_saved_is_confirmed(settings, scenarios[i]);
     }
     /* --view uses the workers for its copies, and --json has its own note. */
-    if (settings->jobs > 1 && !has_seeds && settings->view.path == NULL && !settings->json) {
+    if (settings->limits.jobs > 1 && !has_seeds && settings->view.path == NULL &&
+        !settings->limits.json) {
         cli_error("--jobs", "note: this option has no effect, because it distributes a range of "
                             "seeds and none is run");
     }
@@ -805,7 +808,7 @@ static int play_in_order(struct sim_run *settings, struct scenario *const *scena
         uint64_t start_us = cli_wall_us();
         int code;
 
-        if (!settings->json && !settings->quiet && files->count > 1 &&
+        if (!settings->limits.json && !settings->quiet && files->count > 1 &&
             !has_one_line(settings, scenarios[i])) {
             printf("%s\n", scenarios[i]->file);
         }
@@ -813,8 +816,8 @@ static int play_in_order(struct sim_run *settings, struct scenario *const *scena
         code = judge_text(settings, scenarios[i], code);
         code = canary ? code : judge_passed_canary(settings, scenarios[i], code);
         /* A guest's program reports the races of all runs with its exit status. */
-        if (i + 1 == files->count && !stop_asked() && guests_end(settings->strict) &&
-            settings->strict) {
+        if (i + 1 == files->count && !stop_asked() && guests_end(settings->limits.strict) &&
+            settings->limits.strict) {
             code = cli_worse(code, CLI_USAGE);
         }
         sim_closing_print(&settings->closing, code != CLI_OK);
@@ -829,7 +832,7 @@ static int play_in_order(struct sim_run *settings, struct scenario *const *scena
         }
         fflush(stdout);
     }
-    if (stop_asked() && !settings->json && files->count > 1) {
+    if (stop_asked() && !settings->limits.json && files->count > 1) {
         printf("interrupted in file %u of %u\n", i, files->count);
     }
     return result;
@@ -848,9 +851,9 @@ static int play_files(struct sim_run *settings, struct scenario *const *scenario
         cli_error("sim run", "out of memory");
     } else {
         result = play_in_order(settings, scenarios, &outcomes);
-        if (settings->json && settings->against == NULL) {
+        if (settings->limits.json && settings->against == NULL) {
             print_summary(settings, &outcomes);
-        } else if (has_folder && !settings->json) {
+        } else if (has_folder && !settings->limits.json) {
             print_count(settings, scenarios, &outcomes);
         }
     }
@@ -867,7 +870,7 @@ int sim_run_files(struct sim_run *settings)
         return CLI_USAGE;
     }
     note_idle_jobs(settings, scenarios);
-    result = sim_saved_check(settings, scenarios) && cli_options_accepted(settings->strict)
+    result = sim_saved_check(settings, scenarios) && cli_options_accepted(settings->limits.strict)
                  ? set_stage(settings, scenarios)
                  : CLI_USAGE;
     if (result == CLI_OK && !settings->check && !history_open(settings)) {

@@ -2,11 +2,11 @@
 #ifndef SIM_CMD_SIM_RUN_H
 #define SIM_CMD_SIM_RUN_H
 
-#include "sim/campaign/settings.h"
 #include "sim/load/folders.h"
 #include "sim/report/page.h"
 #include "sim/report/run.h"
 #include "sim/runner/inspect.h"
+#include "sim/search/limits.h"
 
 /* --keep, --core and --stacks: sim_run_keep.c. The functions print their errors. */
 struct sim_keep {
@@ -24,7 +24,7 @@ const struct run_keeper *sim_keep_follow(struct sim_keep *keep);
 /* Call this after that run. */
 void sim_keep_print_stacks(struct sim_keep *keep, FILE *out);
 
-/* --nearby and --known */
+/* --nearby */
 struct sim_saved {
     enum {
         SIM_NEARBY_PLANNED,
@@ -32,8 +32,6 @@ struct sim_saved {
         SIM_NEARBY_RANGE
     } nearby;
     uint64_t first, last; /* world 0 is the file itself */
-    struct known_findings known;
-    char known_options[CAMPAIGN_WORLD_BYTES];
 };
 /* What the runs of a saved finding itself have shown. */
 struct sim_replay {
@@ -56,7 +54,8 @@ void sim_closing_drop(struct sim_closing *closing);
 struct sim_run {
     const char *sabotage; /* see struct run_options */
     struct cli_files files;
-    uint64_t seed, first, last, jobs;
+    struct search_limits limits;
+    uint64_t seed, first, last;
     bool seeds_given;
     uint32_t not_run; /* files of folders whose protocol is missing */
     enum sim_trace trace;
@@ -66,11 +65,11 @@ struct sim_run {
     struct sim_keep keep;
     struct sim_saved saved;
     struct sim_replay *replay; /* NULL unless more worlds follow the file that is running */
-    const char *history, *junit;
+    const char *history;
     FILE *history_file;
     const char *against;
     uint64_t tolerance_us; /* 0: the default */
-    bool json, quiet, strict, live, check;
+    bool quiet, live, check;
     bool canary; /* one is running; as after any failed run, its warnings are not errors */
     struct realnet *realnet; /* real processes; NULL: a simulated world */
     struct sim_closing closing;

@@ -50,11 +50,10 @@ static const struct cli_option run_options[] = {
     [RUN_NEARBY] = {"nearby", 0, "N|A..B",
                     "of a saved finding of programs, run only these nearby worlds, or with 0\n"
                     "only the file itself (docs/simulate/regressions.md)"},
-    [RUN_KNOWN] = {"known", 0, "FILE",
-                   "ignore the findings that FILE lists, as for `sim fuzz`, in the worlds\n"
-                   "that follow a saved finding"},
-    [RUN_JOBS] = {"jobs", 'j', "N",
-                  "distribute the seeds or the nearby worlds over N worker processes"},
+    [RUN_KNOWN] =
+        KNOWN_OPTION("ignore the findings that FILE lists, as for `sim fuzz`, in the worlds\n"
+                     "that follow a saved finding"),
+    [RUN_JOBS] = JOBS_OPTION("distribute the seeds or the nearby worlds over N worker processes"),
     [RUN_TRACE] = {"trace", 0, "none|roles|messages|full",
                    "level of detail in the timeline (default: roles)"},
     [RUN_PLOT] = {"plot", 0, "OUT",
@@ -73,7 +72,7 @@ static const struct cli_option run_options[] = {
          "of the run from up to 50 points in time (default: as many as fit in a few seconds)"},
     [RUN_HISTORY] = {"history", 0, "OUT",
                      "record the clients' operations for `sim check`, or for Jepsen (OUT.edn)"},
-    [RUN_JSON] = {"json", 0, NULL, "print one JSON object per run, then a JSON summary"},
+    [RUN_JSON] = JSON_OPTION("print one JSON object per run, then a JSON summary"),
     [RUN_QUIET] = {"quiet", 'q', NULL, "print only the summary lines"},
     [RUN_STRICT] = STRICT_OPTION,
     [RUN_NO_STRICT] = NO_STRICT_OPTION,
@@ -134,12 +133,6 @@ static int option_set(struct sim_run *settings, int option, const char *value)
         return CLI_OK;
     case RUN_NEARBY:
         return sim_saved_parse_nearby(value, &settings->saved) ? CLI_OK : CLI_USAGE;
-    case RUN_KNOWN:
-        return campaign_take_known(value, &settings->saved.known, settings->saved.known_options)
-                   ? CLI_OK
-                   : CLI_USAGE;
-    case RUN_JOBS:
-        return cli_number("jobs", value, 1, CLI_JOBS_MAX, &settings->jobs) ? CLI_OK : CLI_USAGE;
     case RUN_TRACE:
         return level_parse(value, &settings->trace);
     case RUN_PLOT:
@@ -158,15 +151,8 @@ static int option_set(struct sim_run *settings, int option, const char *value)
     case RUN_HISTORY:
         settings->history = value;
         return CLI_OK;
-    case RUN_JSON:
-        settings->json = true;
-        return CLI_OK;
     case RUN_QUIET:
         settings->quiet = true;
-        return CLI_OK;
-    case RUN_STRICT:
-    case RUN_NO_STRICT:
-        settings->strict = option == RUN_STRICT;
         return CLI_OK;
     case RUN_LIVE:
         settings->live = true;
@@ -184,9 +170,14 @@ static int option_set(struct sim_run *settings, int option, const char *value)
         return CLI_OK;
     case RUN_TOLERANCE:
         return cli_time("tolerance", value, &settings->tolerance_us) ? CLI_OK : CLI_USAGE;
+    case RUN_KNOWN:
+    case RUN_JOBS:
+    case RUN_JSON:
+    case RUN_STRICT:
+    case RUN_NO_STRICT:
     case RUN_JUNIT:
-        settings->junit = value;
-        return CLI_OK;
+        return search_limits_take(&settings->limits, &run_options[option], value) ? CLI_OK
+                                                                                  : CLI_USAGE;
     }
     return CLI_USAGE;
 }
@@ -203,7 +194,7 @@ static bool outputs_are_ready(const struct sim_run *settings)
     return (settings->plot == NULL || cli_plot_ready(settings->plot)) &&
            (settings->history == NULL || cli_can_write(settings->history)) &&
            sim_keep_ready(&settings->keep) &&
-           (settings->junit == NULL || junit_begin(settings->junit, "sim run"));
+           (settings->limits.junit == NULL || junit_begin(settings->limits.junit, "sim run"));
 }
 
 /* Returns why the options that choose the runs do not fit together, or NULL. */
@@ -227,7 +218,8 @@ static const char *seeds_problem(const struct sim_run *settings)
 /* --live and --against replace the servers. Returns why they cannot, or NULL. */
 static const char *servers_problem(const struct sim_run *settings)
 {
-    if (settings->live && (settings->seed != 0 || settings->seeds_given || settings->jobs != 0)) {
+    if (settings->live &&
+        (settings->seed != 0 || settings->seeds_given || settings->limits.jobs != 0)) {
         return "--live cannot be combined with --seed, --seeds or --jobs, because real processes "
                "do not use a seed";
     }
@@ -343,7 +335,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
     if (settings->view.path == NULL && (settings->view.copies > 0 || settings->view.alone)) {
         return usage(command, "--copies requires --view");
     }
-    settings->view.jobs = (uint32_t)settings->jobs;
+    settings->view.jobs = settings->limits.jobs;
     settings->view.alone = settings->view.alone || settings->live;
     if (settings->view.path != NULL && settings->files.count > 1) {
         return usage(command, "--view shows a single run; specify one FILE");
@@ -369,11 +361,11 @@ static bool history_close(FILE *file)
 /* These options cast no doubt on the result. */
 static void note_idle_options(const struct sim_run *settings)
 {
-    if (settings->json && settings->jobs > 1 && settings->view.path == NULL) {
+    if (settings->limits.json && settings->limits.jobs > 1 && settings->view.path == NULL) {
         cli_error("--jobs",
                   "note: this option has no effect with --json, which runs one seed at a time");
     }
-    if (settings->json && settings->trace > SIM_TRACE_ROLES) {
+    if (settings->limits.json && settings->trace > SIM_TRACE_ROLES) {
         cli_error("--trace",
                   "note: this option has no effect with --json, which prints no timeline");
     }
@@ -385,7 +377,7 @@ static void note_idle_options(const struct sim_run *settings)
 
 static int sim_run_main(const struct cli_command *command, int argc, char **argv)
 {
-    struct sim_run settings = {.trace = SIM_TRACE_ROLES, .strict = true};
+    struct sim_run settings = {.trace = SIM_TRACE_ROLES, .limits.strict = true};
     int result = settings_parse(command, argc, argv, &settings);
 
     if (result == CLI_OK) {

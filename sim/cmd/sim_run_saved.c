@@ -2,12 +2,11 @@
  * whether its bug is fixed. */
 #include "sim/cmd/sim_run.h"
 
-#include "base/minmax.h"
-#include "command/cores.h"
 #include "sim/campaign/confirm.h"
 #include "sim/report/junit.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/stop.h"
+#include "sim/search/workers.h"
 
 #include <string.h>
 
@@ -39,14 +38,6 @@ bool sim_saved_is_confirmed(const struct sim_run *settings, const struct scenari
            !settings->live && confirm_is_possible(scenario);
 }
 
-static uint32_t jobs_of(const struct sim_run *settings)
-{
-    if (settings->jobs > 0) {
-        return (uint32_t)settings->jobs;
-    }
-    return MIN(cli_cores(), CLI_JOBS_MAX);
-}
-
 /* If the file itself fails again, its summary says so, which scripts expect as the last line. */
 static bool is_printed(const struct confirmation *result)
 {
@@ -59,7 +50,7 @@ static void report(struct sim_run *settings, const struct confirm_ask *ask,
     FILE *junit =
         result->exit_code == CLI_OK && !is_printed(result) ? junit_output() : junit_details();
 
-    if (settings->json) {
+    if (settings->limits.json) {
         struct json fixes = json_entries(&settings->sum.fixes);
         struct json findings = json_entries(&settings->sum.findings);
 
@@ -77,15 +68,15 @@ int sim_saved_confirm(struct sim_run *settings, const struct scenario *scenario,
 {
     const struct sim_saved *saved = &settings->saved;
     const struct confirm_ask ask = {.scenario = scenario,
-                                    .known = &saved->known,
-                                    .known_options = saved->known_options,
+                                    .known = &settings->limits.known,
+                                    .known_options = settings->limits.known_options,
                                     .first = saved->first,
                                     .last = saved->last,
-                                    .jobs = jobs_of(settings),
+                                    .jobs = workers_count(settings->limits.jobs),
                                     .file_failed = replay->failed,
                                     .failed_seed = replay->failed_seed,
-                                    .strict = settings->strict,
-                                    .progress = !settings->json};
+                                    .strict = settings->limits.strict,
+                                    .progress = !settings->limits.json};
     const struct span title = violated_title(&scenario->finding);
     struct confirmation result = {.verdict = CONFIRM_STILL_FAILS, .again.count = 1};
 
@@ -104,7 +95,7 @@ int sim_saved_confirm(struct sim_run *settings, const struct scenario *scenario,
         return replayed;
     }
     /* In JSON, the line of a run is one of many, and the summary has the answer about the fix. */
-    if (result.exit_code == CLI_OK || settings->json) {
+    if (result.exit_code == CLI_OK || settings->limits.json) {
         sim_closing_print(&settings->closing, replayed != CLI_OK);
     }
     sim_closing_drop(&settings->closing);

@@ -13,6 +13,7 @@
 #include "sim/search/random/random.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
+#include "sim/search/workers.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -79,7 +80,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
                 return CLI_USAGE;
             }
         } else if (option == SHRINK_JOBS) {
-            if (!cli_number("jobs", value, 1, CLI_JOBS_MAX, &settings->jobs)) {
+            if (!cli_number("jobs", value, 1, WORKERS_MAX, &settings->jobs)) {
                 return CLI_USAGE;
             }
         } else if (option == SHRINK_VIEW) {

@@ -1,19 +1,15 @@
 #include "sim/report/likelihood.h"
 
-#include "base/minmax.h"
 #include "command/command.h"
-#include "command/cores.h"
+#include "command/progress.h"
 #include "sim/load/guests.h"
 #include "sim/search/likely/likely.h"
-#include "sim/search/seeds.h"
 #include "sim/search/stop.h"
-
-#include <unistd.h>
+#include "sim/search/workers.h"
 
 /* likelihood.c - runs the copies of a failed run in several processes. For each moment, task i of n
  * runs every n-th copy, so the result does not depend on the number of jobs. */
 
-#define SHOWN_US   200000u
 #define CPU_US_MAX 30000000u /* total for all jobs; matters only if events are unusually slow */
 
 struct answer {
@@ -65,19 +61,17 @@ static enum end play_moments(struct likely *likely, uint32_t jobs, uint64_t cpu_
                                       .context = &moment,
                                       .work = play_copies,
                                       .take = take_copies};
-    bool show = isatty(STDERR_FILENO) != 0;
-    uint64_t shown_us = 0;
+    struct progress progress = progress_begin(PROGRESS_ON_TERMINAL);
     enum end end = KNOWN;
     const char *why;
 
     while (end == KNOWN && likely_next(likely, &moment.index)) {
         moment.sum.count = (struct likely_count){0};
-        if (show && cli_wall_us() - shown_us > SHOWN_US) {
-            shown_us = cli_wall_us();
-            fprintf(stderr,
-                    CLI_PROGRESS_BEGIN "estimating when the violation became likely: %u of at most "
-                                       "%u points in time" CLI_PROGRESS_END,
-                    likely_done(likely), LIKELY_MOMENTS_MAX);
+        if (progress_is_due(&progress)) {
+            progress_print(
+                &progress,
+                "estimating when the violation became likely: %u of at most %u points in time",
+                likely_done(likely), LIKELY_MOMENTS_MAX);
         }
         if (workers_run(&plan, &why) != WORKERS_COMPLETE) {
             end = BROKEN;
@@ -87,9 +81,7 @@ static enum end play_moments(struct likely *likely, uint32_t jobs, uint64_t cpu_
             likely_put(likely, moment.index, moment.sum.count);
         }
     }
-    if (show) {
-        fprintf(stderr, "\r\033[K");
-    }
+    progress_clear(&progress);
     return end;
 }
 
@@ -103,7 +95,6 @@ void cli_likely(const struct cli_page *page, const struct run *run, const struct
                 struct bytes *members)
 {
     const struct scenario *scenario = run_scenario(run);
-    uint32_t jobs = page->jobs > 0 ? page->jobs : cli_cores();
     enum end end = TOO_LONG;
     struct likely *likely;
     char buffer[400];
@@ -121,7 +112,7 @@ void cli_likely(const struct cli_page *page, const struct run *run, const struct
     }
     likely = likely_make(scenario, report->seed, page->copies);
     if (likely != NULL) {
-        end = play_moments(likely, MIN(jobs, CLI_JOBS_MAX),
+        end = play_moments(likely, workers_count(page->jobs),
                            page->copies == 0 ? CPU_US_MAX : UINT64_MAX);
     }
     if (end == KNOWN && !likely_is_certain(likely)) {

@@ -6,6 +6,7 @@
 #include "sim/scenario/verbs.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/stop.h"
+#include "sim/search/workers.h"
 #include "sim/support/protocol_traits.h"
 
 #include <string.h>

@@ -4,7 +4,6 @@
 
 #include "sim/runner/runner.h"
 #include "sim/search/obligations.h"
-#include "sim/search/workers.h"
 
 struct cli_seeds {
     uint64_t first, last;
@@ -41,7 +40,6 @@ struct cli_seeds_result {
 void cli_seeds_play(struct run *run, const struct cli_seeds *seeds,
                     void (*each)(void *context, const struct run_report *report), void *context,
                     struct cli_seeds_result *result);
-#define CLI_JOBS_MAX WORKERS_MAX
 /* Whoever writes --seeds 200 may expect 200 seeds, and would take one pass for all of them. */
 void cli_seeds_warn_if_single(const char *value);
 /* The seeds for a file: from the option if given, else from its fuzz line. False if neither. */

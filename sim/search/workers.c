@@ -4,6 +4,7 @@
 #include "sim/search/workers.h"
 
 #include "base/minmax.h"
+#include "command/cores.h"
 #include "sim/load/guests.h"
 #include "sim/search/crashes.h"
 #include "sim/search/stop.h"
@@ -57,6 +58,11 @@ struct pool {
     uint32_t stop_ms;                 /* waited since Ctrl-C */
     const char *broken;
 };
+
+uint32_t workers_count(uint32_t jobs)
+{
+    return MIN(jobs > 0 ? jobs : cli_cores(), WORKERS_MAX);
+}
 
 static struct head *head_of(const struct pool *pool, uint64_t task)
 {

@@ -12,6 +12,10 @@
 
 #define WORKERS_MAX 256u
 
+/* The number of workers for --jobs. Without that option, `jobs` is 0, and each core that this
+ * process may use gets one. */
+uint32_t workers_count(uint32_t jobs);
+
 struct workers_plan {
     uint64_t count;    /* of tasks */
     uint32_t jobs;     /* worker processes; 0: run the tasks in this process */
