@@ -1,6 +1,7 @@
 #include "sim/campaign/file_names.h"
 
 #include "base/array.h"
+#include "base/ensure.h"
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/load/saved.h"
@@ -13,21 +14,21 @@
 #include <unistd.h>
 
 #define NAME_MAX_BYTES 47u
-#define PATH_BYTES     (CAMPAIGN_STEM_BYTES + 32u)
+#define PATH_BYTES     (FILE_STEM_BYTES + 32u)
 
 static const char *const endings[] = {
     ".scn",  SAVED_REPORTED_ENDING, ".programs",  ".depends", ".log",
     ".html", "-world.scn",          "-world.html"};
 
-/* Characters of the name other than letters and digits become dashes. False if it is too long. */
-static bool put_stem(const struct campaign_claim *claim, uint32_t nth, char *stem)
+/* Characters of the name other than letters and digits become dashes. */
+struct file_name file_name_of(const char *name, const char *id)
 {
+    struct file_name result = {};
     struct text text;
 
-    text_init(&text, stem, CAMPAIGN_STEM_BYTES);
-    text_format(&text, "%s/", claim->directory);
-    for (size_t at = 0; claim->name[at] != 0 && at < NAME_MAX_BYTES; at++) {
-        const char c = claim->name[at];
+    text_init(&text, result.at, sizeof(result.at));
+    for (size_t at = 0; name[at] != 0 && at < NAME_MAX_BYTES; at++) {
+        const char c = name[at];
 
         if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')) {
             text_char(&text, c);
@@ -35,8 +36,19 @@ static bool put_stem(const struct campaign_claim *claim, uint32_t nth, char *ste
             text_char(&text, '-');
         }
     }
-    text_format(&text, "-%s", claim->id);
-    if (nth > 1) {
+    text_format(&text, "-%s", id);
+    ENSURE(!text.cut);
+    return result;
+}
+
+/* False if it is too long. */
+static bool put_stem(const struct file_claim *claim, uint32_t nth, char *stem)
+{
+    struct text text;
+
+    text_init(&text, stem, FILE_STEM_BYTES);
+    text_format(&text, "%s/%s", claim->directory, claim->name.at);
+    if (nth > 1 || claim->name.is_numbered) {
         text_format(&text, "-%u", nth);
     }
     return !text.cut;
@@ -85,8 +97,7 @@ static int create(const char *path, struct span text)
     return error;
 }
 
-enum campaign_claimed campaign_claim(const struct campaign_claim *claim,
-                                     char stem[CAMPAIGN_STEM_BYTES])
+enum file_claimed file_claim(const struct file_claim *claim, char stem[FILE_STEM_BYTES])
 {
     char path[PATH_BYTES];
     int error = EEXIST;
@@ -95,22 +106,22 @@ enum campaign_claimed campaign_claim(const struct campaign_claim *claim,
         if (!put_stem(claim, nth, stem)) {
             cli_error(claim->directory,
                       "this name is too long; choose another directory with --save");
-            return CAMPAIGN_UNCLAIMED;
+            return FILE_UNCLAIMED;
         }
         snprintf(path, sizeof(path), "%s%s", stem, claim->ending);
         if (has_text(path, claim->world) &&
             (claim->is_usable == NULL || claim->is_usable(claim->context, stem))) {
-            return CAMPAIGN_SAVED_BEFORE;
+            return FILE_SAVED_BEFORE;
         }
         error = is_taken(stem) ? EEXIST : create(path, claim->world);
     }
     if (error != 0) {
         cli_error(path, strerror(error));
     }
-    return error == 0 ? CAMPAIGN_CLAIMED : CAMPAIGN_UNCLAIMED;
+    return error == 0 ? FILE_CLAIMED : FILE_UNCLAIMED;
 }
 
-void campaign_unclaim(const char *stem)
+void file_unclaim(const char *stem)
 {
     char path[PATH_BYTES];
 

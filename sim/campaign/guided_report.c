@@ -16,6 +16,7 @@
 
 #define WHOLE     "-world.scn" /* the ending of a finding's file before shrinking */
 #define SAVED_MAX 20u          /* worlds of one kind */
+#define SHRINK_US 60000000u    /* of CPU time */
 
 void guided_report_begin(struct guided_report *report, const struct campaign_settings *settings)
 {
@@ -79,10 +80,9 @@ static bool write_finding(const struct campaign_settings *settings, const struct
     struct draws_script script;
     struct world_options ask = genome_ask(genome, &settings->ask, &script, NULL);
     char directory[PATH_MAX + 16];
-    char stem[CAMPAIGN_STEM_BYTES] = "";
+    char stem[FILE_STEM_BYTES] = "";
     char id[17];
-    struct campaign_claim claim = {
-        .directory = directory, .name = kind->name, .id = id, .ending = WHOLE};
+    struct file_claim claim = {.directory = directory, .ending = WHOLE};
     struct mem_heap heap;
     struct bytes text;
     bool good;
@@ -94,12 +94,13 @@ static bool write_finding(const struct campaign_settings *settings, const struct
         snprintf(directory, sizeof(directory), "%s/findings", settings->corpus);
     }
     snprintf(id, sizeof(id), "%016llx", (unsigned long long)hash);
+    claim.name = file_name_of(kind->name, id);
     ask.seeded = true;
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
-    good = cli_can_fill(directory) && campaign_put_whole(&ask, NULL, NULL, &text);
+    good = cli_can_fill(directory) && campaign_put_whole(&ask, &text);
     claim.world = bytes_span(&text);
-    good = good && campaign_claim(&claim, stem) != CAMPAIGN_UNCLAIMED;
+    good = good && file_claim(&claim, stem) != FILE_UNCLAIMED;
     snprintf(kind->file, sizeof(kind->file), "%s" WHOLE, stem);
     bytes_drop(&text);
     return good;
@@ -228,11 +229,9 @@ static void shrink(struct guided_report *report, const struct finding_group *kin
     const struct world_options ask =
         genome_ask(&found->genome, &report->settings->ask, &script, NULL);
     char from[CAMPAIGN_AGAIN_BYTES];
-    const struct campaign_file file = {.path = found->shrunk,
-                                       .world = from,
-                                       .view = report->settings->view,
-                                       .shrink_us = CAMPAIGN_SHRINK_US};
-    enum campaign_written written;
+    const struct finding_file file = {
+        .path = found->shrunk, .view = report->settings->view, .shrink_us = SHRINK_US};
+    enum finding_written written;
 
     snprintf(from, sizeof(from), "--guided %s", report->sum.world);
     snprintf(found->shrunk, sizeof(found->shrunk), "%.*s.scn",
@@ -241,9 +240,9 @@ static void shrink(struct guided_report *report, const struct finding_group *kin
         return; /* an earlier search has saved the same world */
     }
     fprintf(stderr, "%s", report->show ? CLI_PROGRESS_BEGIN "shrinking" CLI_PROGRESS_END : "");
-    written = campaign_write_apart(&ask, &file);
+    written = campaign_write_shrunk(&ask, from, &file);
     progress_clear(report);
-    if (written == CAMPAIGN_NOT_WRITTEN) {
+    if (written == FINDING_NOT_WRITTEN) {
         cli_error(kind->file, "note: this world could not be shrunk");
         found->shrunk[0] = 0;
     }

@@ -28,7 +28,7 @@ struct example {
     uint64_t seed;
     uint32_t only;
     bool fails;
-    enum campaign_written written;
+    enum finding_written written;
 };
 
 struct page {
@@ -129,21 +129,21 @@ static bool write_example(void *context, uint64_t task, void *slot)
     struct world_options ask = campaign_only(&page->settings->ask, example->only);
     char world[CAMPAIGN_AGAIN_BYTES];
     char path[PATH_MAX + sizeof(example->name) + 8];
-    const struct campaign_file file = {
-        .path = path, .world = world, .view = true, .alone = true, .shrink_us = SHRINK_US};
+    const struct finding_file file = {
+        .path = path, .view = true, .alone = true, .shrink_us = SHRINK_US};
 
     ask.seed = example->seed;
     campaign_options_again(page->report->world, example->only, world);
     path_of(page, example, path, sizeof(path));
-    *(enum campaign_written *)slot =
-        example->fails ? campaign_write_shrunk(&ask, &file) : campaign_write_whole(&ask, &file);
+    *(enum finding_written *)slot = example->fails ? campaign_write_shrunk(&ask, world, &file)
+                                                   : campaign_write_whole(&ask, &file);
     return true;
 }
 
 static bool take_example(void *context, uint64_t task, void *slot, const char *death)
 {
     ((struct page *)context)->examples[task].written =
-        death == NULL ? *(enum campaign_written *)slot : CAMPAIGN_NOT_WRITTEN;
+        death == NULL ? *(enum finding_written *)slot : FINDING_NOT_WRITTEN;
     return true;
 }
 
@@ -152,7 +152,7 @@ static bool write_examples(struct page *page)
 {
     const struct workers_plan plan = {.count = page->count,
                                       .jobs = workers_count(page->settings->limits.jobs),
-                                      .slot_bytes = sizeof(enum campaign_written),
+                                      .slot_bytes = sizeof(enum finding_written),
                                       .grace_ms = SHRINK_US / 1000,
                                       .context = page,
                                       .work = write_example,
@@ -161,7 +161,7 @@ static bool write_examples(struct page *page)
     bool good = workers_run(&plan, &why) == WORKERS_COMPLETE;
 
     for (uint32_t i = 0; i < page->count; i++) {
-        good = good && page->examples[i].written != CAMPAIGN_NOT_WRITTEN;
+        good = good && page->examples[i].written != FINDING_NOT_WRITTEN;
     }
     return good;
 }
@@ -201,7 +201,7 @@ static void put_link(const struct page *page, const struct example *example, con
 static void put_links(const struct page *page, const struct example *example)
 {
     fprintf(page->out, "seed %llu: ", (llu)example->seed);
-    if (example->written == CAMPAIGN_NOT_WRITTEN) {
+    if (example->written == FINDING_NOT_WRITTEN) {
         fputs("not saved", page->out);
         return;
     }
@@ -218,12 +218,12 @@ static void put_scenario(const struct page *page, const struct example *example)
 
     fputs("<p>", page->out);
     put_links(page, example);
-    fputs(example->written == CAMPAIGN_WRITTEN_ROUGH
+    fputs(example->written == FINDING_WRITTEN_ROUGH
               ? ". Shrinking was stopped, so the scenario may not be minimal.</p>\n"
               : "</p>\n",
           page->out);
     path_of(page, example, path, sizeof(path));
-    if (example->written != CAMPAIGN_NOT_WRITTEN && cli_read(path, &text)) {
+    if (example->written != FINDING_NOT_WRITTEN && cli_read(path, &text)) {
         fputs("<pre>", page->out);
         put_span(page->out, span_make(text.at, text.len));
         fputs("</pre>\n", page->out);

@@ -68,7 +68,7 @@ static void take_name(const struct json_value *value, struct finding_group *kind
     cli_json_text(value, name, sizeof(name));
     len = strncmp(name, CAMPAIGN_LOSS_IN_JSON, len) == 0 ? len : 0;
     text_init(&text, kind->name, sizeof(kind->name));
-    text_str(&text, len > 0 ? CAMPAIGN_LOSS : "");
+    text_str(&text, len > 0 ? FINDING_LOSS : "");
     text_str(&text, name + len);
 }
 

@@ -1,8 +1,9 @@
 #include "sim/campaign/save_finding.h"
 
+#include "base/ensure.h"
+#include "base/mem.h"
 #include "command/files.h"
-#include "sim/campaign/file_names.h"
-#include "sim/campaign/save.h"
+#include "sim/load/host.h"
 #include "sim/load/saved.h"
 #include "sim/load/scenarios.h"
 #include "sim/report/shrunk.h"
@@ -13,14 +14,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-bool campaign_tells_shrunk(const struct traits *traits, const struct finding_group *kind)
+bool finding_tells_shrunk(const struct traits *traits, const struct finding_group *group)
 {
     return traits->runs_are_costly ||
-           (kind->result != RUN_GOOD && run_story_has_attack(&kind->story.attack));
+           (group->result != RUN_GOOD && run_story_has_attack(&group->story.attack));
 }
 
 /* Returns false if the saved file does not fail like the finding. */
-static bool take_story(const struct scenario *scenario, struct finding_group *kind)
+static bool take_story(const struct scenario *scenario, struct finding_group *group)
 {
     struct run_options options = {.stop_at_failure = true};
     struct run *run = run_make(scenario);
@@ -31,29 +32,25 @@ static bool take_story(const struct scenario *scenario, struct finding_group *ki
         stop_play(run, &options, &report);
     }
     if (report.story != NULL && finding_compare(scenario, &report) != FINDING_UNRELATED &&
-        finding_same_but_guess(report.story, &kind->story)) {
-        kind->shrunk = malloc(sizeof(*kind->shrunk));
+        finding_same_but_guess(report.story, &group->story)) {
+        group->shrunk = malloc(sizeof(*group->shrunk));
     }
-    if (report.story != NULL && kind->shrunk != NULL) {
-        *kind->shrunk = *report.story;
-        kind->unusual = saved_unusual(scenario);
-        if (kind->told) {
-            campaign_kind_print_title(stdout, kind);
-            cli_shrunk_print(stdout, scenario);
-        }
+    if (report.story != NULL && group->shrunk != NULL) {
+        *group->shrunk = *report.story;
+        group->unusual = saved_unusual(scenario);
     }
     run_drop(run);
-    return kind->shrunk != NULL;
+    return group->shrunk != NULL;
 }
 
-/* Returns false unless kind->file is a completely shrunk form of the finding. */
-static bool read_shrunk(struct finding_group *kind)
+/* Returns false unless group->file is a completely shrunk form of the finding. */
+static bool read_shrunk(struct finding_group *group)
 {
     struct scenario *scenario =
-        access(kind->file, R_OK) == 0 && !stop_asked() ? cli_scenario(kind->file, false) : NULL;
+        access(group->file, R_OK) == 0 && !stop_asked() ? cli_scenario(group->file, false) : NULL;
     const bool good =
         scenario != NULL && field_is_given(scenario, FIELD_FINGERPRINT) &&
-        (!campaign_tells_shrunk(&scenario->traits, kind) || take_story(scenario, kind));
+        (!finding_tells_shrunk(&scenario->traits, group) || take_story(scenario, group));
 
     scenario_drop(scenario);
     return good;
@@ -61,45 +58,44 @@ static bool read_shrunk(struct finding_group *kind)
 
 static bool has_shrunk_file(void *context, const char *stem)
 {
-    struct finding_group *kind = context;
-    char page[CAMPAIGN_FILE_BYTES];
+    struct finding_group *group = context;
+    char page[sizeof(group->file)];
 
-    snprintf(kind->file, sizeof(kind->file), "%s.scn", stem);
+    snprintf(group->file, sizeof(group->file), "%s.scn", stem);
     snprintf(page, sizeof(page), "%s.html", stem);
-    return (!kind->view || access(page, F_OK) == 0) && read_shrunk(kind);
+    return (!group->view || access(page, F_OK) == 0) && read_shrunk(group);
 }
 
-static void shrink(const struct campaign_settings *settings, struct world_options ask,
-                   const char *world, bool keeps_guess, struct finding_group *kind)
+static void shrink(const struct finding_save *save, const struct found_world *world,
+                   struct finding_group *group)
 {
-    const struct campaign_file file = {.keeps_guess = keeps_guess,
-                                       .path = kind->file,
-                                       .world = world,
-                                       .view = kind->view,
-                                       .view_world = kind->view,
-                                       .jobs = settings->limits.jobs,
-                                       .known = &settings->limits.known,
-                                       .has_reported = true};
+    const struct finding_file file = {.keeps_guess = save->keeps_guess,
+                                      .path = group->file,
+                                      .view = group->view,
+                                      .view_world = group->view,
+                                      .jobs = save->limits->jobs,
+                                      .known = &save->limits->known,
+                                      .has_reported = true};
+    const struct traits traits = cli_traits();
 
-    ask.seeded = false;
-    kind->rough = campaign_write_apart(&ask, &file) != CAMPAIGN_WRITTEN;
-    if (campaign_tells_shrunk(&ask.traits, kind)) {
-        (void)read_shrunk(kind);
+    group->rough = finding_write_apart(world, &file) != FINDING_WRITTEN;
+    if (finding_tells_shrunk(&traits, group)) {
+        (void)read_shrunk(group);
     }
 }
 
 /* ---- the replay of the file ---- */
 
 struct replay {
-    const struct finding_group *kind;
+    const struct finding_group *group;
     bool fails;
 };
 
 /* As `sim run` reads and runs it. */
 static bool replay_work(void *context, uint64_t task, void *slot)
 {
-    const struct finding_group *kind = ((const struct replay *)context)->kind;
-    struct scenario *scenario = cli_scenario(kind->file, false);
+    const struct finding_group *group = ((const struct replay *)context)->group;
+    struct scenario *scenario = cli_scenario(group->file, false);
     struct run *run = scenario == NULL ? NULL : run_make(scenario);
     struct run_options options = {.stop_at_failure = true};
     struct run_report report = {.result = RUN_GOOD};
@@ -109,7 +105,7 @@ static bool replay_work(void *context, uint64_t task, void *slot)
         (void)cli_seeds_of(scenario, &options.seed, &(uint64_t){0});
         stop_play(run, &options, &report);
     }
-    *(bool *)slot = report.result == RUN_INVALID ? kind->result == RUN_INVALID
+    *(bool *)slot = report.result == RUN_INVALID ? group->result == RUN_INVALID
                                                  : report.result != RUN_GOOD || report.inverted;
     run_drop(run);
     scenario_drop(scenario);
@@ -125,12 +121,12 @@ static bool replay_take(void *context, uint64_t task, void *slot, const char *de
 
 /* A file that passes would later confirm any fix. It gets the benefit of the doubt if the search is
  * interrupted, or if its world has ended a worker. */
-static bool replays(const struct finding_group *kind)
+static bool replays(const struct finding_group *group)
 {
-    struct replay replay = {.kind = kind, .fails = true};
+    struct replay replay = {.group = group, .fails = true};
     const char *why;
 
-    if (!kind->died && !stop_asked()) {
+    if (!group->died && !stop_asked()) {
         (void)workers_run(&(struct workers_plan){.count = 1,
                                                  .jobs = 1,
                                                  .slot_bytes = sizeof(bool),
@@ -142,66 +138,84 @@ static bool replays(const struct finding_group *kind)
     return replay.fails || stop_asked();
 }
 
-/* Returns false if the claimed files must be removed. */
-static bool keep_if_it_replays(struct finding_group *kind, struct span world, bool is_shrunk)
+/* If the shrunk file passes, the whole world takes its place. */
+static bool keep_if_it_replays(struct finding_group *group, struct span world, bool is_shrunk)
 {
-    if (replays(kind)) {
+    if (replays(group)) {
         return true;
     }
-    kind->rough = true;
-    if (is_shrunk && cli_write_whole(kind->file, world) && replays(kind)) {
-        return true;
-    }
-    fprintf(cli_message(),
-            "seed %llu was not saved, because its file does not fail again; `sim twice` can show "
-            "what is not deterministic\n",
-            (unsigned long long)kind->first_seed);
-    return false;
+    group->rough = true;
+    return is_shrunk && cli_write_whole(group->file, world) && replays(group);
 }
 
 /* NAME.scn has the whole world at first, so it can be replayed however the shrinker ends. */
-void campaign_save(const struct campaign_settings *settings, const struct campaign_report *report,
-                   struct finding_group *kind, bool shrinks)
+static enum finding_saved fill_claimed(const struct finding_save *save,
+                                       const struct found_world *world, struct span whole,
+                                       struct finding_group *group)
 {
-    const struct decimal seed = decimal_u64(kind->first_seed);
-    struct world_options ask = campaign_only(&settings->ask, kind->only);
-    struct campaign_claim claim = {.directory = settings->limits.save,
-                                   .name = kind->name,
-                                   .id = seed.at,
-                                   .ending = shrinks ? SAVED_REPORTED_ENDING : ".scn",
-                                   .is_usable = shrinks ? has_shrunk_file : NULL,
-                                   .context = kind};
-    enum campaign_claimed claimed = CAMPAIGN_UNCLAIMED;
-    char world[CAMPAIGN_AGAIN_BYTES];
-    char stem[CAMPAIGN_STEM_BYTES] = "";
-    struct mem_heap heap;
-    struct bytes text;
+    cli_shrunk_save_programs(group->file, whole);
+    if (save->shrinks) {
+        if (!cli_write_whole(group->file, whole)) {
+            return FINDING_CANNOT_BE_WRITTEN;
+        }
+        shrink(save, world, group);
+    }
+    if (!keep_if_it_replays(group, whole, save->shrinks)) {
+        fprintf(cli_message(),
+                "%s was not saved, because its file does not fail again; `sim twice` can show "
+                "what is not deterministic\n",
+                finding_label(world).at);
+        return FINDING_DOES_NOT_REPLAY;
+    }
+    return access(group->file, F_OK) == 0 ? FINDING_SAVED : FINDING_CANNOT_BE_WRITTEN;
+}
 
+static enum finding_saved save_whole(const struct finding_save *save,
+                                     const struct found_world *world, struct span whole,
+                                     struct finding_group *group)
+{
+    const struct file_claim claim = {.directory = save->limits->save,
+                                     .name = save->name,
+                                     .ending = save->shrinks ? SAVED_REPORTED_ENDING : ".scn",
+                                     .world = whole,
+                                     .is_usable = save->shrinks ? has_shrunk_file : nullptr,
+                                     .context = group};
+    char stem[FILE_STEM_BYTES] = "";
+    const enum file_claimed claimed = file_claim(&claim, stem);
+    enum finding_saved saved;
+
+    snprintf(group->file, sizeof(group->file), "%s.scn", stem);
+    group->rough = group->died;
+    if (claimed != FILE_CLAIMED) {
+        return claimed == FILE_SAVED_BEFORE ? FINDING_SAVED : FINDING_CANNOT_BE_WRITTEN;
+    }
+    saved = fill_claimed(save, world, whole, group);
+    if (saved != FINDING_SAVED) {
+        file_unclaim(stem);
+    }
+    return saved;
+}
+
+enum finding_saved finding_save(const struct finding_save *save, const struct found_world *world,
+                                struct finding_group *group)
+{
+    enum finding_saved saved = FINDING_CANNOT_BE_WRITTEN;
+    struct mem_heap heap;
+    struct bytes whole;
+
+    ENSURE(save->limits->save != nullptr);
+    ENSURE(!(save->shrinks && group->died)); /* the shrinker would die, too */
     mem_heap_init(&heap, UINT64_MAX);
-    bytes_init(&text, &heap.mem);
-    ask.seed = kind->first_seed;
-    ask.seeded = true;
-    campaign_options_again(report->world, kind->only, world);
-    if (campaign_put_whole(&ask, world, kind, &text)) {
-        claim.world = bytes_span(&text);
-        claimed = campaign_claim(&claim, stem);
+    bytes_init(&whole, &heap.mem);
+    finding_put_whole(world, group, &whole);
+    if (whole.failed) {
+        cli_error("--save", "out of memory");
+    } else {
+        saved = save_whole(save, world, bytes_span(&whole), group);
     }
-    snprintf(kind->file, sizeof(kind->file), "%s.scn", stem);
-    kind->rough = kind->died;
-    if (claimed == CAMPAIGN_CLAIMED) {
-        cli_shrunk_save_programs(kind->file, claim.world);
+    if (saved != FINDING_SAVED) {
+        group->file[0] = 0;
     }
-    if (claimed == CAMPAIGN_CLAIMED && shrinks && cli_write_whole(kind->file, claim.world)) {
-        shrink(settings, ask, world, finding_groups_have_unguessed(&report->groups, kind), kind);
-    } else if (claimed == CAMPAIGN_CLAIMED && shrinks) {
-        campaign_unclaim(stem);
-        claimed = CAMPAIGN_UNCLAIMED;
-    }
-    if (claimed == CAMPAIGN_CLAIMED && !keep_if_it_replays(kind, claim.world, shrinks)) {
-        campaign_unclaim(stem);
-    }
-    if (claimed == CAMPAIGN_UNCLAIMED || access(kind->file, F_OK) != 0) {
-        kind->file[0] = 0;
-    }
-    bytes_drop(&text);
+    bytes_drop(&whole);
+    return saved;
 }

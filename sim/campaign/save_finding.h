@@ -1,16 +1,29 @@
-/* save_finding.h - `sim fuzz --save`: the files of one finding. */
+/* save_finding.h - `--save`: the files of one finding, for every search. */
 #ifndef SIM_CAMPAIGN_SAVE_FINDING_H
 #define SIM_CAMPAIGN_SAVE_FINDING_H
 
-#include "sim/campaign/summary.h"
+#include "sim/campaign/file_names.h"
+#include "sim/campaign/write_finding.h"
+#include "sim/search/limits.h"
 
-/* Write the first world of a kind into the folder of --save, and shrink it if `shrinks`. With
- * campaign_tells_shrunk, that sets kind->shrunk, and prints the shrunk lines if the kind is `told`.
- * On failure it prints the reason, and sets kind->file to "". */
-void campaign_save(const struct campaign_settings *settings, const struct campaign_report *report,
-                   struct finding_group *kind, bool shrinks);
+struct finding_save {
+    const struct search_limits *limits; /* has the folder */
+    struct file_name name;
+    bool shrinks;     /* otherwise NAME.scn has the whole world */
+    bool keeps_guess; /* see struct shrink_options */
+};
+enum finding_saved : uint8_t {
+    FINDING_SAVED,
+    FINDING_DOES_NOT_REPLAY,
+    FINDING_CANNOT_BE_WRITTEN,
+};
+/* Save `world` as the first finding of its group, and set group->file. With finding_tells_shrunk,
+ * shrinking also sets group->shrunk, which the caller frees. On failure it prints the reason, and
+ * group->file is "". */
+enum finding_saved finding_save(const struct finding_save *save, const struct found_world *world,
+                                struct finding_group *group);
 /* Is the story of the shrunk world reported? It is for programs and for Byzantine findings, whose
  * worlds have dozens of faults. */
-bool campaign_tells_shrunk(const struct traits *traits, const struct finding_group *kind);
+bool finding_tells_shrunk(const struct traits *traits, const struct finding_group *group);
 
 #endif

@@ -67,8 +67,8 @@ void campaign_name_json(struct json *json, const char *name, bool lost)
 {
     char buffer[FINDING_NAME_BYTES + sizeof(CAMPAIGN_LOSS_IN_JSON)];
 
-    if (lost && strncmp(name, CAMPAIGN_LOSS, strlen(CAMPAIGN_LOSS)) == 0) {
-        snprintf(buffer, sizeof(buffer), CAMPAIGN_LOSS_IN_JSON "%s", name + strlen(CAMPAIGN_LOSS));
+    if (lost && strncmp(name, FINDING_LOSS, strlen(FINDING_LOSS)) == 0) {
+        snprintf(buffer, sizeof(buffer), CAMPAIGN_LOSS_IN_JSON "%s", name + strlen(FINDING_LOSS));
         name = buffer;
     }
     json_put_str(json, "check", name);

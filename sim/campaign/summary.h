@@ -59,7 +59,7 @@ void campaign_probes_print(FILE *out, const campaign_probes *probes);
 /* [{"name":"leading + crash","worlds":7}, ...]; with "rare" if it need not be reached. */
 void campaign_probes_json(struct json *json, const campaign_probes *probes);
 
-/* Scripts know expected losses in JSON by this beginning of "check", instead of CAMPAIGN_LOSS. */
+/* Scripts know expected losses in JSON by this beginning of "check", instead of FINDING_LOSS. */
 #define CAMPAIGN_LOSS_IN_JSON "lost to a liar: "
 /* Write the name of a failure as the member "check". */
 void campaign_name_json(struct json *json, const char *name, bool lost);

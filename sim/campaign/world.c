@@ -252,7 +252,7 @@ static void take_report(const struct scenario *scenario, const struct run_report
         outcome->lost = report->lost;
         outcome->story = report->story == NULL ? outcome->story : *report->story;
         text_init(&name, outcome->name, sizeof(outcome->name));
-        text_str(&name, report->lost ? CAMPAIGN_LOSS : "");
+        text_str(&name, report->lost ? FINDING_LOSS : "");
         finding_put_name(scenario, report, &name);
     }
 }

@@ -4,6 +4,7 @@
 
 #include "command/command.h"
 #include "sim/campaign/observer.h"
+#include "sim/finding/groups.h"
 #include "sim/finding/known.h"
 #include "sim/programs/layer/assertions.h"
 #include "sim/runner/runner.h"
@@ -14,8 +15,7 @@
 #define CAMPAIGN_NOTE_BYTES    480u
 #define CAMPAIGN_NEEDS_UNKNOWN KINDS_EVERY /* in place of a set of kinds: it was not determined */
 
-#define CAMPAIGN_CHECKS_MAX 64u               /* checks whose violations are counted separately */
-#define CAMPAIGN_LOSS       "expected loss: " /* the beginning of the name of such a violation */
+#define CAMPAIGN_CHECKS_MAX 64u /* checks whose violations are counted separately */
 
 /* The rows of the table of Byzantine behaviours are kinds of faults, and one more for worlds with
  * several. The same numbers say which behaviours a run has: only that kind, all, or none. */

@@ -1,6 +1,7 @@
 #include "sim/campaign/world.h"
 
 #include "base/mem.h"
+#include "base/strings.h"
 #include "command/json.h"
 #include "sim/campaign/html.h"
 #include "sim/campaign/save.h"
@@ -10,6 +11,7 @@
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
 #include "sim/report/evidence.h"
+#include "sim/report/shrunk.h"
 #include "sim/report/story.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
@@ -138,13 +140,32 @@ static kind_set needs_of(const struct campaign *campaign, const struct campaign_
     return copy.needs;
 }
 
+static void save_kind(struct campaign *campaign, struct finding_group *kind, bool shrinks)
+{
+    const struct campaign_report *report = &campaign->report;
+    const struct finding_save save = {
+        .limits = &campaign->settings->limits,
+        .name = file_name_of(kind->name, decimal_u64(kind->first_seed).at),
+        .shrinks = shrinks,
+        .keeps_guess = finding_groups_have_unguessed(&report->groups, kind)};
+    struct world_options ask = campaign_only(&campaign->settings->ask, kind->only);
+    char options[CAMPAIGN_AGAIN_BYTES];
+    struct found_world world;
+
+    ask.seed = kind->first_seed;
+    campaign_options_again(report->world, kind->only, options);
+    if (campaign_put_found(&ask, options, &campaign->text, &world)) {
+        (void)finding_save(&save, &world, kind);
+    }
+}
+
 /* Print and save the first finding of a kind. Its story may wait for the shrunk world, and so
  * may a title with a guessed cause. */
 static void tell_kind(struct campaign *campaign, struct finding_group *kind)
 {
     const struct campaign_settings *settings = campaign->settings;
     const bool saves = settings->limits.save != NULL && kind->result != RUN_UNDECIDED;
-    const bool waits = saves && campaign_tells_shrunk(&settings->ask.traits, kind);
+    const bool waits = saves && finding_tells_shrunk(&settings->ask.traits, kind);
 
     kind->told = !settings->limits.json && !settings->quiet;
     fprintf(stderr, "%s", campaign->show ? "\r\033[K" : "");
@@ -162,7 +183,11 @@ static void tell_kind(struct campaign *campaign, struct finding_group *kind)
         fflush(stdout);
     }
     if (saves) {
-        campaign_save(settings, &campaign->report, kind, !kind->died);
+        save_kind(campaign, kind, !kind->died);
+        if (kind->told && kind->shrunk != NULL && kind->file[0] != 0) {
+            campaign_kind_print_title(stdout, kind);
+            cli_shrunk_print(stdout, kind->file);
+        }
         campaign_report_regroup(&campaign->report, kind);
         campaign->error =
             kind->file[0] == 0 && kind->result == RUN_GOOD ? CLI_USAGE : campaign->error;
@@ -186,7 +211,7 @@ static void save_others(struct campaign *campaign)
 
         for (uint32_t left = others_choose(report->others, &report->groups.at[i], others);
              left-- > 0;) {
-            campaign_save(campaign->settings, report, others[left], false);
+            save_kind(campaign, others[left], false);
         }
     }
 }

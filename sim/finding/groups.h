@@ -6,6 +6,7 @@
 #include "sim/search/random/kind_set.h"
 
 #define FINDING_GROUPS_MAX 64u
+#define FINDING_LOSS       "expected loss: " /* begins the name of a violation that is no finding */
 
 /* The number of findings with one title, and the first of them. */
 struct finding_group {

@@ -6,6 +6,7 @@
 #include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/saved.h"
+#include "sim/load/scenarios.h"
 #include "sim/report/page.h"
 #include "sim/search/shrink/shrink.h"
 #include "sim/support/masks.h"
@@ -189,7 +190,7 @@ static bool is_shown(const struct scenario *scenario, const struct scn_line *lin
             (line->kind == SCN_CLUSTER || line->kind == SCN_LINK || line->kind == SCN_FUZZ));
 }
 
-void cli_shrunk_print(FILE *out, const struct scenario *scenario)
+static void print_lines(FILE *out, const struct scenario *scenario)
 {
     const struct span places = field_get(scenario, FIELD_PLACES);
     const struct span file = scenario->text;
@@ -212,6 +213,16 @@ void cli_shrunk_print(FILE *out, const struct scenario *scenario)
         }
         from = file.at[at] == '\n' ? at + 1 : from;
     }
+}
+
+void cli_shrunk_print(FILE *out, const char *path)
+{
+    struct scenario *scenario = cli_scenario(path, false);
+
+    if (scenario != nullptr) {
+        print_lines(out, scenario);
+    }
+    scenario_drop(scenario);
 }
 
 bool cli_shrunk_write(const struct cli_shrunk *shrunk, const struct shrink_report *report,

@@ -6,7 +6,6 @@
 
 #include <stdio.h>
 
-struct scenario;
 struct shrink_report;
 struct cli_shrunk {
     const char *path;    /* NULL: standard output */
@@ -28,7 +27,7 @@ void cli_shrunk_write_draft(const struct cli_shrunk *shrunk, const struct shrink
 /* Write the files that the replay of this scenario needs next to it, if it has programs. */
 void cli_shrunk_save_programs(const char *path, struct span text);
 /* Print the timed lines of a saved finding, if they are few. */
-void cli_shrunk_print(FILE *out, const struct scenario *scenario);
+void cli_shrunk_print(FILE *out, const char *path);
 /* Append the comments for a whole world. `violated` is NULL if it has not failed. */
 struct cli_whole {
     const char *violated, *message, *title;
