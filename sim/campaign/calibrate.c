@@ -1,21 +1,18 @@
 #include "sim/campaign/calibrate.h"
 
 #include "base/mem.h"
+#include "command/progress.h"
 #include "sim/campaign/calibration_cache.h"
 #include "sim/layers/layers.h"
 #include "sim/load/run_cache.h"
 #include "sim/search/workers.h"
 
-#include <unistd.h>
-
-#define REMIND_US 30000000u /* between lines of progress in a log */
-
 struct job {
     const struct campaign_settings *settings;
     struct calibration_result *result;
     uint64_t seeds[CALIBRATION_RUNS];
-    uint64_t count, start_us, reminded_us;
-    bool on_terminal;
+    uint64_t count, start_us;
+    struct progress progress;
 };
 struct slot {
     struct campaign_outcome outcome;
@@ -130,17 +127,21 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
 static bool show_progress(void *context)
 {
     struct job *job = context;
-    const uint64_t passed_us = cli_wall_us() - job->start_us;
-    const bool reminds = passed_us >= job->reminded_us + REMIND_US && !job->settings->quiet;
 
-    if (!job->settings->limits.json && (job->on_terminal || reminds)) {
-        job->reminded_us = passed_us;
-        fprintf(stderr, "%scalibrating: %llu of %llu runs are done after %llu s%s",
-                job->on_terminal ? CLI_PROGRESS_BEGIN : "", (unsigned long long)job->result->runs,
-                (unsigned long long)job->count, (unsigned long long)(passed_us / 1000000),
-                job->on_terminal ? CLI_PROGRESS_END : "\n");
+    if (progress_is_due(&job->progress)) {
+        progress_print(&job->progress, "calibrating: %llu of %llu runs are done after %llu s",
+                       (unsigned long long)job->result->runs, (unsigned long long)job->count,
+                       (unsigned long long)((cli_wall_us() - job->start_us) / 1000000));
     }
     return true;
+}
+
+static enum progress_place progress_place_of(const struct campaign_settings *settings)
+{
+    if (settings->limits.json) {
+        return PROGRESS_NOWHERE;
+    }
+    return settings->quiet ? PROGRESS_ON_TERMINAL : PROGRESS_ALSO_IN_LOG;
 }
 
 static void note_if_cut_short(const struct calibration *learned)
@@ -160,7 +161,7 @@ bool calibration_run(const struct campaign_settings *settings, struct calibratio
     struct job job = {.settings = settings,
                       .result = result,
                       .start_us = cli_wall_us(),
-                      .on_terminal = !settings->limits.json && isatty(STDERR_FILENO) != 0};
+                      .progress = progress_begin(progress_place_of(settings))};
     struct workers_plan plan = {.jobs = workers_count(settings->limits.jobs),
                                 .window = CALIBRATION_RUNS,
                                 .slot_bytes = sizeof(struct slot),
@@ -179,9 +180,8 @@ bool calibration_run(const struct campaign_settings *settings, struct calibratio
         }
     }
     job.count = plan.count;
-    (void)show_progress(&job);
     end = workers_run(&plan, &why);
-    fputs(job.on_terminal ? "\r\033[K" : "", stderr);
+    progress_clear(&job.progress);
     pairs_list(&settings->ask, &result->learned);
     note_if_cut_short(&result->learned);
     if (end == WORKERS_BROKEN) {

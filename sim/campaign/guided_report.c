@@ -10,6 +10,7 @@
 #include "sim/report/evidence.h"
 #include "sim/search/stop.h"
 
+#include <inttypes.h>
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
@@ -23,52 +24,39 @@ void guided_report_begin(struct guided_report *report, const struct campaign_set
     report->settings = settings;
     report->sum.guided = true;
     report->sum.byzantine.wanted = settings->byzantine;
-    report->start_us = cli_wall_us();
-    report->show = !settings->limits.json && isatty(STDERR_FILENO) != 0;
+    report->search = search_begin("sim fuzz", &settings->limits, PROGRESS_ON_TERMINAL);
     campaign_options_print(settings, report->sum.world, sizeof(report->sum.world));
 }
 
-static void print_reached(FILE *out, const struct guided_report *report)
+static void put_reached(const struct guided_report *report, struct text *text)
 {
     if (report->places.edges > 0) {
-        fprintf(out, "%u edges, ", report->reached.edges);
+        text_format(text, "%u edges, ", report->reached.edges);
     }
-    fprintf(out, "%u states", report->reached.states);
+    text_format(text, "%u states", report->reached.states);
     if (report->places.probes > 0) {
-        fprintf(out, ", %u probes", report->reached.probes);
+        text_format(text, ", %u probes", report->reached.probes);
     }
 }
 
-static void progress(struct guided_report *report)
+void guided_report_put_progress(const struct guided_report *report, struct text *line)
 {
-    uint64_t now_us = cli_wall_us();
+    const struct campaign_settings *settings = report->settings;
+    const bool in_corpus = report->replayed == report->sum.worlds;
 
-    if (!report->show || now_us - report->shown_us < 200000) {
-        return;
-    }
-    report->shown_us = now_us;
-    fprintf(stderr, CLI_PROGRESS_BEGIN "%s: %llu",
-            report->replayed == report->sum.worlds ? "corpus" : "guided",
-            (unsigned long long)report->sum.worlds);
-    if (report->replayed == report->sum.worlds || report->settings->seeds_given) {
-        uint64_t more = report->settings->last - report->settings->first + 1;
+    text_format(line, "%s: %" PRIu64, in_corpus ? "corpus" : "guided", report->sum.worlds);
+    if (in_corpus || settings->seeds_given) {
+        const uint64_t more = in_corpus ? 0 : settings->last - settings->first + 1;
 
-        more = report->replayed == report->sum.worlds ? 0 : more;
-        fprintf(stderr, " of %llu", (unsigned long long)more + report->corpus_count);
+        text_format(line, " of %" PRIu64, more + report->corpus_count);
     }
-    fprintf(stderr, " worlds, %llu", (unsigned long long)((now_us - report->start_us) / 1000000));
-    if (report->settings->limits.budget_us > 0) {
-        fprintf(stderr, " of %llu",
-                (unsigned long long)(report->settings->limits.budget_us / 1000000));
+    text_format(line, " worlds, %" PRIu64, (cli_wall_us() - report->search.start_us) / 1000000);
+    if (settings->limits.budget_us > 0) {
+        text_format(line, " of %" PRIu64, settings->limits.budget_us / 1000000);
     }
-    fprintf(stderr, " s, ");
-    print_reached(stderr, report);
-    fprintf(stderr, ", %u kinds of findings" CLI_PROGRESS_END, report->sum.groups.count);
-}
-
-static void progress_clear(const struct guided_report *report)
-{
-    fprintf(stderr, "%s", report->show ? "\r\033[K" : "");
+    text_str(line, " s, ");
+    put_reached(report, line);
+    text_format(line, ", %u kinds of findings", report->sum.groups.count);
 }
 
 /* ---- findings ---- */
@@ -147,7 +135,7 @@ static void save_another(const struct guided_report *report, const struct guided
     const struct campaign_settings *settings = report->settings;
 
     kind.first_seed = report->sum.worlds;
-    progress_clear(report);
+    progress_clear(&report->search.progress);
     if (write_finding(settings, &slot->genome, hash, &kind) && !settings->limits.json &&
         !settings->quiet) {
         print_kind(&kind);
@@ -172,7 +160,7 @@ static void finding(struct guided_report *report, const struct guided_slot *slot
     kind->result = slot->outcome.result;
     report->findings[kind - report->sum.groups.at] = (struct guided_finding){
         .genome = slot->genome, .shrinks = !slot->outcome.died && kind->result != RUN_UNDECIDED};
-    progress_clear(report);
+    progress_clear(&report->search.progress);
     if (!write_finding(settings, &slot->genome, hash, kind)) {
         kind->file[0] = 0;
         print_unsaved(slot, hash);
@@ -208,7 +196,8 @@ void guided_report_take(struct guided_report *report, const struct guided_slot *
 {
     const struct campaign_outcome *outcome = &slot->outcome;
 
-    campaign_report_take(&report->sum, outcome, "world", report->sum.worlds + 1, report->show);
+    campaign_report_take(&report->sum, outcome, "world", report->sum.worlds + 1,
+                         &report->search.progress);
     report->replayed += slot->origin == NULL ? 1 : 0;
     report->losses += outcome->lost ? 1 : 0;
     report->cost += outcome->cost;
@@ -219,7 +208,6 @@ void guided_report_take(struct guided_report *report, const struct guided_slot *
     if (outcome->result != RUN_GOOD && !outcome->lost) {
         finding(report, slot, hash);
     }
-    progress(report);
 }
 
 static void shrink(struct guided_report *report, const struct finding_group *kind,
@@ -239,9 +227,7 @@ static void shrink(struct guided_report *report, const struct finding_group *kin
     if (access(found->shrunk, F_OK) == 0) {
         return; /* an earlier search has saved the same world */
     }
-    fprintf(stderr, "%s", report->show ? CLI_PROGRESS_BEGIN "shrinking" CLI_PROGRESS_END : "");
     written = campaign_write_shrunk(&ask, from, &file);
-    progress_clear(report);
     if (written == FINDING_NOT_WRITTEN) {
         cli_error(kind->file, "note: this world could not be shrunk");
         found->shrunk[0] = 0;
@@ -254,6 +240,8 @@ static void print_summary(const struct guided_report *report)
 {
     const struct campaign_report *sum = &report->sum;
     const char *corpus = report->settings->corpus;
+    char words[100];
+    struct text reached;
 
     for (uint32_t i = 0; i < sum->groups.count; i++) {
         const char *file = report->findings[i].shrunk;
@@ -282,7 +270,9 @@ static void print_summary(const struct guided_report *report)
            sum->interrupted                                  ? ", interrupted"
            : sum->timed_out && report->settings->seeds_given ? ", time limit reached"
                                                              : "");
-    print_reached(stdout, report);
+    text_init(&reached, words, sizeof(words));
+    put_reached(report, &reached);
+    fputs(words, stdout);
     if (corpus != NULL && report->minimal > 0 && report->error == CLI_OK) {
         printf("; %u worlds in %s reach all of them", report->minimal, corpus);
     }
@@ -332,8 +322,7 @@ int guided_report_end(struct guided_report *report)
 {
     const struct campaign_settings *settings = report->settings;
 
-    progress_clear(report);
-    report->sum.wall_us = cli_wall_us() - report->start_us;
+    report->sum.wall_us = cli_wall_us() - report->search.start_us;
     for (uint32_t i = 0; i < report->sum.groups.count && settings->limits.save != NULL; i++) {
         if (report->findings[i].shrinks && report->sum.groups.at[i].file[0] != 0 && !stop_asked()) {
             shrink(report, &report->sum.groups.at[i], &report->findings[i]);

@@ -5,6 +5,7 @@
 #include "sim/campaign/guided.h"
 #include "sim/campaign/settings.h"
 #include "sim/campaign/summary.h"
+#include "sim/search/loop.h"
 
 struct guided_report {
     const struct campaign_settings *settings;
@@ -18,12 +19,12 @@ struct guided_report {
     uint32_t corpus_count;
     uint64_t replayed, losses, cost, cpu_us;
     uint32_t minimal; /* the number of worlds that have all features */
-    bool show;        /* progress is shown */
-    uint64_t start_us, shown_us;
+    struct search_state search;
     int error; /* the exit code for a file that was not written */
 };
 /* `report` is all zero. */
 void guided_report_begin(struct guided_report *report, const struct campaign_settings *settings);
+void guided_report_put_progress(const struct guided_report *report, struct text *line);
 /* Count and print the result of a world, and write the file of a new kind of finding. `fresh` is
  * the number of its new features. */
 void guided_report_take(struct guided_report *report, const struct guided_slot *slot, uint64_t hash,

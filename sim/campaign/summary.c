@@ -411,17 +411,19 @@ int campaign_report_conclude(const struct campaign_report *report,
 
 /* ---- counts and warnings ---- */
 
-static void warn(const char *noun, uint64_t number, bool show, const char *why)
+static void warn(const char *noun, uint64_t number, const struct progress *progress,
+                 const char *why)
 {
-    fprintf(stderr, "%s", show ? "\r\033[K" : "");
+    progress_clear(progress);
     fprintf(cli_message(), "%s %llu: warning: %s\n", noun, (unsigned long long)number, why);
 }
 
-static void note_unconfirmed(const struct campaign_outcome *outcome, bool show)
+static void note_unconfirmed(const struct campaign_outcome *outcome,
+                             const struct progress *progress)
 {
     const unsigned long long seed = outcome->seed;
 
-    fprintf(stderr, "%s", show ? "\r\033[K" : "");
+    progress_clear(progress);
     fprintf(
         cli_message(),
         "seed %llu: note: this violation occurred with late timers, but not with exact ones, so "
@@ -431,22 +433,22 @@ static void note_unconfirmed(const struct campaign_outcome *outcome, bool show)
 }
 
 void campaign_report_take(struct campaign_report *report, const struct campaign_outcome *outcome,
-                          const char *noun, uint64_t number, bool show)
+                          const char *noun, uint64_t number, const struct progress *progress)
 {
     if (outcome->note[0] != 0 && !report->noted) {
         report->noted = true;
-        warn(noun, number, show, outcome->note);
+        warn(noun, number, progress, outcome->note);
     }
     if (outcome->exit[0] != 0 && report->exit_warnings++ < EXIT_WARNINGS_MAX) {
-        warn(noun, number, show, outcome->exit);
+        warn(noun, number, progress, outcome->exit);
     }
     if (outcome->unconfirmed[0] != 0 && report->search_effort.sum.unconfirmed < EXIT_WARNINGS_MAX) {
-        note_unconfirmed(outcome, show);
+        note_unconfirmed(outcome, progress);
     }
     report->warned = report->warned || report->noted || report->exit_warnings > 0;
     assertions_join(&report->assertions, &outcome->assertions);
     if (campaign_was(outcome, EVIDENCE_CUT_SHORT) && COUNT(report, CUT_SHORT) == 0) {
-        warn(noun, number, show,
+        warn(noun, number, progress,
              "this world was cut short: at least one of its expectations was not evaluated; see "
              "which with --timeline, and lengthen the `run` line");
     }

@@ -4,6 +4,7 @@
 #define SIM_CAMPAIGN_SUMMARY_H
 
 #include "base/json.h"
+#include "command/progress.h"
 #include "sim/campaign/byzantine.h"
 #include "sim/campaign/search_effort.h"
 #include "sim/campaign/settings.h"
@@ -84,9 +85,9 @@ struct finding_group *campaign_report_finding(struct campaign_report *report,
  * later finding that does need this cause then gets a group of its own. */
 void campaign_report_regroup(struct campaign_report *report, struct finding_group *kind);
 /* Count a world, and warn about what it did not test. The warning calls it `noun` and `number`,
- * such as "seed 7". `show`: a progress line must be cleared first. */
+ * such as "seed 7". */
 void campaign_report_take(struct campaign_report *report, const struct campaign_outcome *outcome,
-                          const char *noun, uint64_t number, bool show);
+                          const char *noun, uint64_t number, const struct progress *progress);
 /* All worlds have run: take the warnings about the file and the guest program. */
 void campaign_report_close(struct campaign_report *report,
                            const struct campaign_settings *settings);

@@ -4,6 +4,7 @@
 #include "sim/campaign/calibrate.h"
 #include "sim/campaign/guided.h"
 #include "sim/campaign/html.h"
+#include "sim/campaign/random_search.h"
 #include "sim/campaign/save.h"
 #include "sim/cmd/commands.h"
 #include "sim/cmd/strict.h"
@@ -566,7 +567,7 @@ static int run_seeds(struct campaign_settings *settings)
                                     settings->only == CAMPAIGN_ROW_SEVERAL;
     }
     if (!settings->print) {
-        return cli_fuzz_campaign(settings);
+        return random_search(settings);
     }
     if (stop_asked()) { /* the calibration is incomplete */
         return CLI_OK;

@@ -13,9 +13,7 @@ bool cli_fuzz_enumerate_begin(struct campaign_settings *settings, bool profile_g
 /* sim_guided.c: search or merge, print the report, and return the exit code. */
 int guided_campaign(const struct campaign_settings *settings);
 
-/* sim_fuzz.c: run the worlds, print the report, and return the exit code. */
-int cli_fuzz_campaign(const struct campaign_settings *settings);
-/* The same for --timeline. */
+/* sim_fuzz_timeline.c: run the first world, print its timeline, and return the exit code. */
 int cli_fuzz_timeline(const struct campaign_settings *settings);
 
 #endif

@@ -8,7 +8,6 @@
 #include "sim/campaign/guided_report.h"
 #include "sim/cmd/sim_fuzz_options.h"
 #include "sim/search/stop.h"
-#include "sim/search/workers.h"
 
 #include <stdlib.h>
 
@@ -22,11 +21,10 @@ struct guided {
     struct search *search;
     struct guided_corpus corpus;
     const struct genome_file *files; /* the worlds to run; NULL: new ones */
-    uint64_t count, taken;
     struct guided_report report;
     struct mem_heap heap;
     struct bytes text;
-    bool over; /* enough was found, the time is up, or there was an error */
+    bool over; /* there was an error */
 };
 
 static void fail(struct guided *guided, int code)
@@ -74,17 +72,16 @@ static void take(struct guided *guided, const struct guided_slot *slot)
     }
     guided->report.reached = search_reached(guided->search);
     guided_report_take(&guided->report, slot, result.hash, fresh);
-    if ((settings->limits.findings != 0 && guided->report.sum.found >= settings->limits.findings) ||
-        ferror(stdout) != 0) {
-        guided->over = true;
-    }
 }
 
-static bool is_time_up(const struct guided *guided)
+static uint64_t count_findings(const void *self)
 {
-    uint64_t budget_us = guided->settings->limits.budget_us;
+    return ((const struct guided *)self)->report.sum.found;
+}
 
-    return budget_us > 0 && cli_wall_us() - guided->report.start_us > budget_us;
+static void put_progress(const void *self, struct text *line)
+{
+    guided_report_put_progress(&((const struct guided *)self)->report, line);
 }
 
 static void prepare_world(void *context, uint64_t task, void *buffer)
@@ -107,7 +104,7 @@ static bool play_world(void *context, uint64_t task, void *slot)
     return guided_play(&guided->settings->ask, &guided->text, slot);
 }
 
-static bool take_world(void *context, uint64_t task, void *buffer, const char *death)
+static bool take_world(void *context, uint64_t, void *buffer, const char *death)
 {
     struct guided *guided = context;
     struct guided_slot *slot = buffer;
@@ -117,37 +114,32 @@ static bool take_world(void *context, uint64_t task, void *buffer, const char *d
         campaign_died(slot->genome.seed, death, &slot->outcome);
     }
     take(guided, slot);
-    guided->taken = task + 1;
-    if (guided->taken < guided->count && is_time_up(guided)) {
-        guided->report.sum.timed_out = true;
-        guided->over = true;
-    }
     return !guided->over;
 }
 
 /* Run `count` worlds: those of `files`, or new ones if it is NULL. Returns true if all have run. */
 static bool run_worlds(struct guided *guided, const struct genome_file *files, uint64_t count)
 {
-    uint32_t jobs = workers_count(guided->settings->limits.jobs);
-    const struct workers_plan plan = {.count = guided->over ? 0 : count,
-                                      .jobs = jobs,
-                                      .window = SLOTS_PER_JOB * MAX(jobs, JOBS_ALIKE),
-                                      .slot_bytes = guided_slot_bytes(guided->report.places),
-                                      .cpu_s = CAMPAIGN_WORLD_CPU_S,
-                                      .context = guided,
-                                      .prepare = prepare_world,
-                                      .work = play_world,
-                                      .take = take_world};
-    const char *why;
+    struct guided_report *report = &guided->report;
+    const uint64_t worlds_before = report->sum.worlds;
+    const struct source source = {.count = guided->over ? 0 : count,
+                                  .window = SLOTS_PER_JOB * MAX(report->search.jobs, JOBS_ALIKE),
+                                  .slot_bytes = guided_slot_bytes(report->places),
+                                  .cpu_s = CAMPAIGN_WORLD_CPU_S,
+                                  .prepare = prepare_world,
+                                  .play = play_world,
+                                  .take = take_world,
+                                  .count_findings = count_findings,
+                                  .put_progress = put_progress};
+    enum search_end end;
 
     guided->files = files;
-    guided->count = count;
-    guided->taken = 0;
-    if (workers_run(&plan, &why) == WORKERS_BROKEN) {
-        cli_error("sim fuzz", why);
+    end = search_run(&report->search, &source, guided);
+    report->sum.timed_out = report->sum.timed_out || end == SEARCH_TIMED_OUT;
+    if (end == SEARCH_BROKEN) {
         fail(guided, CLI_DEFECT);
     }
-    return guided->taken == count;
+    return report->sum.worlds - worlds_before == count;
 }
 
 static bool read_corpus(struct guided *guided)

@@ -1,4 +1,6 @@
-#include "sim/campaign/world.h"
+/* random_search.c - runs random worlds. The parent counts and prints them in the order of their
+ * seeds, and saves the first finding of each kind. */
+#include "sim/campaign/random_search.h"
 
 #include "base/mem.h"
 #include "base/strings.h"
@@ -6,22 +8,15 @@
 #include "sim/campaign/html.h"
 #include "sim/campaign/save.h"
 #include "sim/campaign/save_finding.h"
-#include "sim/cmd/sim_fuzz_options.h"
-#include "sim/cmd/sim_run.h"
-#include "sim/load/options.h"
-#include "sim/load/scenarios.h"
 #include "sim/report/evidence.h"
 #include "sim/report/shrunk.h"
 #include "sim/report/story.h"
+#include "sim/search/loop.h"
 #include "sim/search/stop.h"
-#include "sim/search/workers.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
-
-/* sim_fuzz.c - `sim fuzz`: runs random worlds in worker processes. The parent counts and prints
- * them in the order of their seeds, and saves the first finding of each kind. */
 
 #define SEEDS_NAMED   20u      /* per kind, because a finding may occur in half of all worlds */
 #define SLOW_WORLD_US 5000000u /* of CPU time; such a world takes minutes to shrink */
@@ -31,10 +26,9 @@
 struct campaign {
     const struct campaign_settings *settings;
     struct bytes text;
-    uint64_t start_us, shown_us;
+    struct search_state search;
     struct campaign_report report;
     struct finding_group *last; /* the finding that has ended the campaign, if it is a new kind */
-    bool show;
     int error; /* the exit code for an invalid world, or for a file that was not saved */
 };
 
@@ -42,13 +36,6 @@ struct slot {
     struct campaign_outcome outcome;
     campaign_probes probes[];
 };
-
-static uint64_t deadline_us(const struct campaign *campaign)
-{
-    const uint64_t budget_us = campaign->settings->limits.budget_us;
-
-    return budget_us == 0 ? UINT64_MAX : campaign->start_us + budget_us;
-}
 
 /* ---- in a worker ---- */
 
@@ -70,52 +57,33 @@ static bool play(void *context, uint64_t task, void *buffer)
     ask = campaign_only(&ask, outcome->only);
     return !campaign_is_finding(outcome) || settings->plain ||
            campaign_find_known(&settings->limits.known, outcome) < settings->limits.known.count ||
-           campaign_needs(&ask, &campaign->text, outcome, deadline_us(campaign)) || stop_asked();
+           campaign_needs(&ask, &campaign->text, outcome, campaign->search.deadline_us) ||
+           stop_asked();
 }
 
 /* ---- progress ---- */
 
-/* Print the progress, such as " of 300 worlds, 12 of 60 s, ". */
-static void print_share(const struct campaign *campaign, uint64_t now_us)
+static void put_progress(const void *self, struct text *line)
 {
+    const struct campaign *campaign = self;
     const struct campaign_settings *settings = campaign->settings;
-    uint64_t seeds = settings->last - settings->first + 1;
-    uint64_t passed_s = (now_us - campaign->start_us) / 1000000;
-    uint64_t budget_s = settings->limits.budget_us / 1000000;
+    const struct campaign_report *report = &campaign->report;
+    const struct campaign_coverage coverage = campaign_coverage(report->probes);
+    const uint64_t wall_us = cli_wall_us() - campaign->search.start_us + 1;
 
+    text_format(line, "%s: %" PRIu64, settings->profile, report->worlds);
     if (settings->seeds_given) {
-        fprintf(stderr, " of %llu", (unsigned long long)seeds);
+        text_format(line, " of %" PRIu64, settings->last - settings->first + 1);
     }
-    fprintf(stderr, " worlds, ");
+    text_str(line, " worlds, ");
     if (settings->limits.budget_us > 0) {
-        fprintf(stderr, "%llu of %llu s, ", (unsigned long long)passed_s,
-                (unsigned long long)budget_s);
+        text_format(line, "%" PRIu64 " of %" PRIu64 " s, ", wall_us / 1000000,
+                    settings->limits.budget_us / 1000000);
     }
-}
-
-static void progress(struct campaign *campaign, bool last)
-{
-    uint64_t now_us = cli_wall_us();
-    uint64_t wall_us = now_us - campaign->start_us + 1;
-    struct campaign_coverage coverage;
-
-    if (!campaign->show || (now_us - campaign->shown_us < 200000 && !last)) {
-        return;
-    }
-    campaign->shown_us = now_us;
-    coverage = campaign_coverage(campaign->report.probes);
-    fprintf(stderr, CLI_PROGRESS_BEGIN "%s: %llu", campaign->settings->profile,
-            (unsigned long long)campaign->report.worlds);
-    print_share(campaign, now_us);
-    fprintf(stderr,
-            "%llu events/s, %llu simulated s/s, %u of %u probes, %u kinds of "
-            "findings" CLI_PROGRESS_END,
-            (unsigned long long)(campaign->report.events * 1000 / (wall_us / 1000 + 1)),
-            (unsigned long long)(campaign->report.sim_us / wall_us), coverage.reached,
-            coverage.wanted, campaign->report.groups.count);
-    if (last) {
-        fprintf(stderr, "\r\033[K");
-    }
+    text_format(line, "%" PRIu64 " events/s, %" PRIu64 " simulated s/s, ",
+                report->events * 1000 / (wall_us / 1000 + 1), report->sim_us / wall_us);
+    text_format(line, "%u of %u probes, %u kinds of findings", coverage.reached, coverage.wanted,
+                report->groups.count);
 }
 
 /* ---- findings ---- */
@@ -134,7 +102,7 @@ static kind_set needs_of(const struct campaign *campaign, const struct campaign_
         mem_heap_init(&heap, UINT64_MAX);
         bytes_init(&text, &heap.mem);
         ask.seed = outcome->seed;
-        (void)campaign_needs(&ask, &text, &copy, deadline_us(campaign));
+        (void)campaign_needs(&ask, &text, &copy, campaign->search.deadline_us);
         bytes_drop(&text);
     }
     return copy.needs;
@@ -168,7 +136,7 @@ static void tell_kind(struct campaign *campaign, struct finding_group *kind)
     const bool waits = saves && finding_tells_shrunk(&settings->ask.traits, kind);
 
     kind->told = !settings->limits.json && !settings->quiet;
-    fprintf(stderr, "%s", campaign->show ? "\r\033[K" : "");
+    progress_clear(&campaign->search.progress);
     if (kind->told && !(waits && finding_is_guessed(kind->story.cause))) {
         campaign_kind_print_title(stdout, kind);
         if (!waits) {
@@ -307,7 +275,7 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
     for (uint32_t i = 0; i < settings->ask.guest->probe_count; i++) {
         report->probes[i] += slot->probes[i];
     }
-    campaign_report_take(report, outcome, "seed", outcome->seed, campaign->show);
+    campaign_report_take(report, outcome, "seed", outcome->seed, &campaign->search.progress);
     known = campaign_find_known(&settings->limits.known, outcome);
     if (settings->limits.json && !settings->quiet) {
         print_outcome(outcome, known < settings->limits.known.count, settings->probes);
@@ -323,29 +291,25 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
     } else if (outcome->result != RUN_GOOD) {
         finding(campaign, outcome);
     }
-    progress(campaign, false);
-    if (ferror(stdout) != 0 ||
-        (settings->limits.findings != 0 && report->found >= settings->limits.findings)) {
-        return false;
-    }
-    if (cli_wall_us() <= deadline_us(campaign)) {
-        return true;
-    }
-    report->timed_out = settings->seeds_given && outcome->seed < settings->last;
-    return false;
+    return true;
+}
+
+static uint64_t count_findings(const void *self)
+{
+    return ((const struct campaign *)self)->report.found;
 }
 
 /* ---- the campaign ---- */
 
-/* Every shard calibrates, so only the first one reports this. False: the search is over. */
-static bool take_calibration(struct campaign *campaign)
+/* Every shard calibrates, so only the first one reports this. */
+static void take_calibration(struct campaign *campaign)
 {
     const struct campaign_settings *settings = campaign->settings;
     const struct campaign_outcome *outcome =
         settings->calibration == NULL ? NULL : &settings->calibration->failure;
 
     if (outcome == NULL || outcome->seed == 0 || settings->shard.nth != 0) {
-        return true;
+        return;
     }
     if (settings->limits.json && !settings->quiet) {
         print_outcome(outcome, false, settings->probes);
@@ -353,7 +317,6 @@ static bool take_calibration(struct campaign *campaign)
         printf("a calibration run has a finding:\n");
     }
     finding(campaign, outcome);
-    return settings->limits.findings != 1;
 }
 
 static void run_worlds(struct campaign *campaign)
@@ -361,32 +324,31 @@ static void run_worlds(struct campaign *campaign)
     const struct campaign_settings *settings = campaign->settings;
     struct campaign_report *report = &campaign->report;
     const uint32_t runs = settings->ask.late_timers ? 1 + CAMPAIGN_EXACT_WORLDS : 1;
-    const struct workers_plan plan = {.count = settings->last - settings->first + 1,
-                                      .jobs = workers_count(settings->limits.jobs),
-                                      .slot_bytes =
-                                          sizeof(struct slot) + settings->ask.guest->probe_count *
-                                                                    sizeof(campaign_probes),
-                                      .cpu_s = runs * CAMPAIGN_WORLD_CPU_S,
-                                      .grace_ms = GRACE_MS,
-                                      .context = campaign,
-                                      .work = play,
-                                      .take = take};
-    const char *why = NULL;
-    enum workers_end end = take_calibration(campaign) ? workers_run(&plan, &why) : WORKERS_STOPPED;
+    const struct source source = {.count = settings->last - settings->first + 1,
+                                  .slot_bytes =
+                                      sizeof(struct slot) +
+                                      settings->ask.guest->probe_count * sizeof(campaign_probes),
+                                  .cpu_s = runs * CAMPAIGN_WORLD_CPU_S,
+                                  .grace_ms = GRACE_MS,
+                                  .play = play,
+                                  .take = take,
+                                  .count_findings = count_findings,
+                                  .put_progress = put_progress};
+    enum search_end end;
 
-    progress(campaign, true);
+    take_calibration(campaign);
+    end = search_run(&campaign->search, &source, campaign);
     if (campaign->last != NULL) {
         tell_kind(campaign, campaign->last);
     }
     save_others(campaign);
-    if (end == WORKERS_BROKEN) {
-        cli_error("sim fuzz", why);
-    }
-    report->broken = end == WORKERS_BROKEN;
-    report->interrupted = end == WORKERS_INTERRUPTED;
+    report->broken = end == SEARCH_BROKEN;
+    report->interrupted = end == SEARCH_INTERRUPTED;
+    /* Without a last seed, the time limit is the planned end. */
+    report->timed_out = end == SEARCH_TIMED_OUT && settings->seeds_given;
     report->failed = campaign->error != CLI_OK;
     report->next = settings->first + report->worlds;
-    report->wall_us = cli_wall_us() - campaign->start_us + 1;
+    report->wall_us = cli_wall_us() - campaign->search.start_us + 1;
 }
 
 /* Print the summary, and return the exit code. */
@@ -406,7 +368,7 @@ static int conclude_campaign(struct campaign *campaign)
     return campaign_report_conclude(&campaign->report, settings, campaign->error);
 }
 
-int cli_fuzz_campaign(const struct campaign_settings *settings)
+int random_search(const struct campaign_settings *settings)
 {
     struct others others = {0};
     struct campaign campaign = {
@@ -418,8 +380,7 @@ int cli_fuzz_campaign(const struct campaign_settings *settings)
                    .others = &others,
                    .probes = calloc(settings->ask.guest->probe_count + 1u, sizeof(campaign_probes)),
                    .byzantine.wanted = settings->byzantine},
-        .start_us = cli_wall_us(),
-        .show = !settings->limits.json && isatty(STDERR_FILENO) != 0};
+        .search = search_begin("sim fuzz", &settings->limits, PROGRESS_ON_TERMINAL)};
     struct mem_heap heap;
     int result;
 
@@ -439,33 +400,5 @@ int cli_fuzz_campaign(const struct campaign_settings *settings)
     }
     others_drop(&others);
     free(campaign.report.probes);
-    return result;
-}
-
-int cli_fuzz_timeline(const struct campaign_settings *settings)
-{
-    static char name[] = "world.scn";
-    char *paths[] = {name};
-    bool in_folder[] = {false};
-    struct sim_run run = {.files = {.paths = paths, .in_folder = in_folder, .count = 1},
-                          .seed = settings->first,
-                          .keep.stacks = settings->stacks,
-                          .trace = SIM_TRACE_ROLES};
-    struct world_options ask = settings->ask;
-    char note[CAMPAIGN_NOTE_BYTES];
-    struct mem_heap heap;
-    struct bytes text;
-    int result;
-
-    mem_heap_init(&heap, UINT64_MAX);
-    bytes_init(&text, &heap.mem);
-    ask.seed = settings->first;
-    if (campaign_put_world(&ask, &text, note)) {
-        cli_scenario_supply(name, bytes_span(&text));
-        result = sim_run_files(&run);
-    } else {
-        result = campaign_invalid(&ask, ask.seed, note);
-    }
-    bytes_drop(&text);
     return result;
 }
