@@ -9,6 +9,7 @@
 #include "sim/campaign/save.h"
 #include "sim/campaign/save_finding.h"
 #include "sim/report/evidence.h"
+#include "sim/report/findings.h"
 #include "sim/report/shrunk.h"
 #include "sim/report/story.h"
 #include "sim/search/loop.h"
@@ -138,7 +139,7 @@ static void tell_kind(struct campaign *campaign, struct finding_group *kind)
     kind->told = !settings->limits.json && !settings->quiet;
     progress_clear(&campaign->search.progress);
     if (kind->told && !(waits && finding_is_guessed(kind->story.cause))) {
-        campaign_kind_print_title(stdout, kind);
+        findings_print_title(stdout, kind);
         if (!waits) {
             campaign_kind_print_story(stdout, &campaign->report, kind);
         } else if (kind->story.what[0] != 0) {
@@ -153,7 +154,7 @@ static void tell_kind(struct campaign *campaign, struct finding_group *kind)
     if (saves) {
         save_kind(campaign, kind, !kind->died);
         if (kind->told && kind->shrunk != NULL && kind->file[0] != 0) {
-            campaign_kind_print_title(stdout, kind);
+            findings_print_title(stdout, kind);
             cli_shrunk_print(stdout, kind->file);
         }
         campaign_report_regroup(&campaign->report, kind);
@@ -161,7 +162,7 @@ static void tell_kind(struct campaign *campaign, struct finding_group *kind)
             kind->file[0] == 0 && kind->result == RUN_GOOD ? CLI_USAGE : campaign->error;
     }
     if (kind->told) {
-        campaign_kind_print_title(stdout, kind);
+        findings_print_title(stdout, kind);
         if (waits) {
             campaign_kind_print_story(stdout, &campaign->report, kind);
         }

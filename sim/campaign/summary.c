@@ -11,6 +11,7 @@
 #include "sim/load/saved.h"
 #include "sim/report/assertions.h"
 #include "sim/report/evidence.h"
+#include "sim/report/findings.h"
 #include "sim/report/junit.h"
 #include "sim/report/stacks.h"
 #include "sim/report/story.h"
@@ -96,21 +97,6 @@ static void put_timeline(const struct campaign_report *report, const struct find
     }
 }
 
-void campaign_kind_print_title(FILE *out, struct finding_group *kind)
-{
-    char title[FINDING_TITLE_BYTES];
-
-    if (kind->titled) {
-        return;
-    }
-    kind->titled = true;
-    fprintf(out, "seed %llu%s %s\n", (unsigned long long)kind->first_seed,
-            kind->result == RUN_INVALID    ? " has no verdict:"
-            : run_is_failure(kind->result) ? " violates"
-                                           : ":",
-            finding_group_title(kind, title));
-}
-
 void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
                                const struct finding_group *kind)
 {
@@ -140,10 +126,7 @@ void campaign_kind_print_replay(FILE *out, const struct campaign_report *report,
     char buffer[COMMAND_BYTES];
     struct text command;
 
-    if (kind->file[0] != 0) {
-        fprintf(out, "  saved: %s%s\n", kind->file,
-                kind->rough ? " (shrinking was stopped; the file may not be minimal)" : "");
-    }
+    findings_print_file(out, kind);
     text_init(&command, buffer, sizeof(buffer));
     put_timeline(report, kind, &command);
     if (command.len > 0) {
@@ -509,7 +492,6 @@ static void print_probes(const struct campaign_report *report)
 /* Either the expected losses, or the other kinds. */
 static void print_kinds(const struct campaign_report *report, bool losses)
 {
-    char title[FINDING_TITLE_BYTES];
     char world[CAMPAIGN_AGAIN_BYTES];
 
     for (uint32_t i = 0; i < report->groups.count; i++) {
@@ -521,8 +503,7 @@ static void print_kinds(const struct campaign_report *report, bool losses)
             continue;
         }
         campaign_options_again(report->world, kind->only, world);
-        printf("%8llu  %s (first: seed %llu)\n", (unsigned long long)kind->count,
-               finding_group_title(kind, title), seed);
+        findings_print_count(stdout, kind);
         /* The commands of programs are long, so a report gives only one. */
         if (!has_story || !cli_tested()->has_programs) {
             printf("          %s %s --seeds %llu..%llu %s\n", cli_again("fuzz"), world, seed, seed,
@@ -533,17 +514,6 @@ static void print_kinds(const struct campaign_report *report, bool losses)
             campaign_kind_print_replay(stdout, report, kind);
             print_others(stdout, report, kind);
         }
-    }
-}
-
-static void print_known(const struct known_findings *known)
-{
-    for (uint32_t i = 0; i < known->count; i++) {
-        printf("%8llu  known: %s", (unsigned long long)known->at[i].worlds, known->at[i].text);
-        if (known->at[i].worlds > 0) {
-            printf(" (first: seed %llu)", (unsigned long long)known->at[i].first_seed);
-        }
-        putchar('\n');
     }
 }
 
@@ -572,7 +542,7 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
         }
     }
     print_kinds(report, true);
-    print_known(&report->known);
+    findings_print_known(stdout, &report->known);
     print_kinds(report, false);
     if (report->worlds == 0 && report->found > 0) {
         printf("fuzz %s: a calibration run, ", report->world);
@@ -715,19 +685,6 @@ static void json_obligations(struct json *json, const struct campaign_report *re
     json_map_end(json);
 }
 
-static void json_known(struct json *json, const struct known_findings *known)
-{
-    json_put_list(json, "known");
-    for (uint32_t i = 0; i < known->count; i++) {
-        json_put_map(json, NULL);
-        json_put_str(json, "text", known->at[i].text);
-        json_put_u64(json, "count", known->at[i].worlds);
-        json_put_u64(json, "seed", known->at[i].first_seed);
-        json_map_end(json);
-    }
-    json_list_end(json);
-}
-
 void campaign_report_json(const struct campaign_report *report)
 {
     struct json json = json_begin_file(stdout);
@@ -765,7 +722,7 @@ void campaign_report_json(const struct campaign_report *report)
         json_group(&json, report, &report->groups.at[i]);
     }
     json_list_end(&json);
-    json_known(&json, &report->known);
+    findings_json_known(&json, &report->known);
     search_effort_json(&json, &report->search_effort);
     cli_assertions_json(&json, &report->assertions);
     campaign_probes_json(&json, report->probes);

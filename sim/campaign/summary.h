@@ -67,8 +67,6 @@ void campaign_name_json(struct json *json, const char *name, bool lost);
 /* The options `world`, with --only if it is needed. `buffer` has CAMPAIGN_AGAIN_BYTES. */
 void campaign_options_again(const char *world, uint32_t only, char *buffer);
 
-/* Print its first line, unless that has been done. */
-void campaign_kind_print_title(FILE *out, struct finding_group *kind);
 /* Print the story of the first world of a kind. */
 void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
                                const struct finding_group *kind);

@@ -1,6 +1,7 @@
 #include "sim/cmd/sim_run.h"
 
 #include "sim/campaign/confirm.h"
+#include "sim/campaign/seeds_findings.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
@@ -8,6 +9,7 @@
 #include "sim/load/scenarios.h"
 #include "sim/report/assertions.h"
 #include "sim/report/evidence.h"
+#include "sim/report/findings.h"
 #include "sim/report/junit.h"
 #include "sim/report/plot_file.h"
 #include "sim/report/stacks.h"
@@ -320,7 +322,7 @@ struct seeds_context {
     uint64_t last_us;
 };
 
-static void seed_done(void *context, const struct run_report *report)
+static void seed_done(void *context, const struct run_report *report, bool is_known)
 {
     struct seeds_context *seeds = context;
     const uint64_t now_us = cli_wall_us();
@@ -334,7 +336,11 @@ static void seed_done(void *context, const struct run_report *report)
     } else {
         write_closing(stdout, &played, false);
     }
-    cli_json_add(&seeds->settings->sum, run_scenario(seeds->run)->file, report, played.wall_us);
+    if (is_known) {
+        cli_json_add_counts(&seeds->settings->sum, report, played.wall_us);
+    } else {
+        cli_json_add(&seeds->settings->sum, run_scenario(seeds->run)->file, report, played.wall_us);
+    }
     seeds->last_us = now_us;
 }
 
@@ -399,14 +405,23 @@ static int conclude_seeds(const struct sim_run *settings, struct run *run,
         .saved = scn_is_finding(run_scenario(run)),
         .strict = settings->limits.strict,
         .interrupted = result->interrupted,
-        .broken = result->broken};
+        .broken = result->broken,
+        .untested = result->known > 0 && result->known == result->completed
+                        ? "nothing was tested, because every seed has ended at a known finding"
+                        : NULL};
     struct verdict verdict;
 
-    if (result->broken != NULL) {
-        cli_error(seeds->name, result->broken);
-    } else if (facts.worst == CLI_OK && !facts.interrupted &&
-               (settings->limits.strict || !settings->limits.json)) {
+    if (result->timed_out) {
+        fflush(stdout);
+        fprintf(cli_message(), "%s: note: the time limit was reached before seed %llu\n",
+                seeds->name, (unsigned long long)seeds->first + result->completed);
+    }
+    if (result->broken == NULL && facts.worst == CLI_OK && !facts.interrupted &&
+        (settings->limits.strict || !settings->limits.json)) {
         facts.warned = cli_complain_seeds(run, result, settings->limits.strict);
+    }
+    if (facts.untested != NULL && facts.worst == CLI_OK) {
+        cli_error(seeds->name, facts.untested);
     }
     note_replay(settings, &facts, result->again, result->first_failed);
     cli_conclude(&facts, seeds->name, &verdict);
@@ -454,28 +469,50 @@ static int play_hushed(struct sim_run *settings, struct run *run, uint64_t seed)
     return conclude_one(settings, run_scenario(run), &report);
 }
 
-static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first, uint64_t last)
+static void print_found(struct finding_group *group)
+{
+    findings_print_title(stdout, group);
+    fflush(stdout);
+}
+
+/* Only a search that continues needs these lines, since the first failure is shown at the end. */
+static bool names_findings_at_once(const struct sim_run *settings)
+{
+    return settings->limits.findings > 1 && !settings->limits.json && !settings->quiet;
+}
+
+static int play_range(struct sim_run *settings, struct run *run, uint64_t first, uint64_t last,
+                      struct seeds_findings *findings)
 {
     const struct scenario *scenario = run_scenario(run);
-    const struct cli_seeds seeds = {.first = first,
-                                    .last = last,
-                                    .sabotage = settings->sabotage,
-                                    .whole = first == last && saved_is_compared(scenario),
-                                    .progress = !settings->limits.json,
-                                    .must_fail = scenario->must != NULL && !scenario->must->lost,
-                                    .jobs = settings->limits.jobs,
-                                    .name = scenario->file};
     struct seeds_context context = {
         .settings = settings, .run = run, .is_one = first == last, .last_us = cli_wall_us()};
+    const struct cli_seeds seeds = {.first = first,
+                                    .last = last,
+                                    .name = scenario->file,
+                                    .sabotage = settings->sabotage,
+                                    .whole = first == last && saved_is_compared(scenario),
+                                    .must_fail = scenario->must != NULL && !scenario->must->lost,
+                                    .progress = PROGRESS_ON_TERMINAL,
+                                    .limits = &settings->limits,
+                                    .findings = findings,
+                                    .each = settings->limits.json ? seed_done : NULL,
+                                    .found = names_findings_at_once(settings) ? print_found : NULL,
+                                    .context = &context};
+    struct json groups = json_entries(&settings->sum.groups);
     struct cli_seeds_result result;
     const struct range range = {&seeds, &result};
     bool passed;
     int code;
 
-    cli_seeds_play(run, &seeds, settings->limits.json ? seed_done : NULL, &context, &result);
+    cli_seeds_play(run, &seeds, &result);
     passed = result.failed + result.unseen == 0 && !result.interrupted;
     code = conclude_seeds(settings, run, &seeds, &result);
     code = cli_worse(code, show_failed(settings, run, &seeds, &result));
+    if (findings != NULL) {
+        code =
+            cli_worse(code, seeds_findings_report(findings, scenario, &settings->limits, &groups));
+    }
     if (!settings->limits.json && !settings->quiet && result.failed == 0 &&
         scn_measures_throughput(scenario)) {
         cli_report_workload_range(stdout, &result.workload);
@@ -497,6 +534,29 @@ static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first,
     if (junit_details() != NULL && result.broken == NULL) {
         print_seeds(junit_details(), &range, code != CLI_OK);
     }
+    return code;
+}
+
+/* A saved finding, and a file that must fail, each test one particular failure. */
+static bool can_be_searched(const struct scenario *scenario)
+{
+    return !scn_is_finding(scenario) && scenario->must == NULL;
+}
+
+static int play_seeds(struct sim_run *settings, struct run *run, uint64_t first, uint64_t last)
+{
+    struct seeds_findings *findings = NULL;
+    int code;
+
+    if (can_be_searched(run_scenario(run))) {
+        findings = seeds_findings_make(&settings->limits);
+        if (findings == NULL) {
+            cli_error(run_scenario(run)->file, "out of memory");
+            return CLI_DEFECT;
+        }
+    }
+    code = play_range(settings, run, first, last, findings);
+    seeds_findings_drop(findings);
     return code;
 }
 
@@ -527,7 +587,8 @@ bool sim_run_has_outputs(const struct sim_run *settings)
 static bool shows_one_seed(const struct sim_run *settings, uint64_t first, uint64_t last)
 {
     return settings->saved.nearby == SIM_NEARBY_ONE ||
-           (first == last && !settings->seeds_given && sim_run_has_outputs(settings));
+           (first == last && !settings->seeds_given && settings->limits.save == NULL &&
+            sim_run_has_outputs(settings));
 }
 
 static int play_scenario(struct sim_run *settings, const struct scenario *scenario)
@@ -642,12 +703,12 @@ static struct span canary_check(const struct scenario *scenario)
 /* The first of the canary's own seeds that fails; if none does, the first of them. */
 static uint64_t canary_seed(const struct sim_run *settings, const struct scenario *scenario)
 {
-    struct cli_seeds seeds = {.jobs = settings->limits.jobs, .name = scenario->file};
+    struct cli_seeds seeds = {.name = scenario->file, .limits = &settings->limits};
     struct cli_seeds_result result = {0};
     struct run *run = cli_seeds_of(scenario, &seeds.first, &seeds.last) ? run_make(scenario) : NULL;
 
     if (run != NULL) {
-        cli_seeds_play(run, &seeds, NULL, NULL, &result);
+        cli_seeds_play(run, &seeds, &result);
     }
     run_drop(run);
     return result.failed > 0 ? result.first_failed : seeds.first;
@@ -742,6 +803,25 @@ static void note_idle_jobs(const struct sim_run *settings, struct scenario *cons
         !settings->limits.json) {
         cli_error("--jobs", "note: this option has no effect, because it distributes a range of "
                             "seeds and none is run");
+    }
+}
+
+/* Point out that --save and --findings have no seeds to search. */
+static void note_idle_search(const struct sim_run *settings, struct scenario *const *scenarios)
+{
+    bool searches = false;
+    uint64_t first;
+    uint64_t last;
+
+    for (uint32_t i = 0; i < settings->files.count; i++) {
+        const bool has_seeds = settings->seeds_given || cli_seeds_of(scenarios[i], &first, &last);
+
+        searches = searches || (has_seeds && can_be_searched(scenarios[i]));
+    }
+    if (!searches && (settings->limits.save != NULL || settings->limits.findings > 0)) {
+        cli_error(settings->limits.save != NULL ? "--save" : "--findings",
+                  "note: this option has no effect; it needs --seeds or a `fuzz` line, and a file "
+                  "that is no saved finding and has no `must fail` line");
     }
 }
 
@@ -870,6 +950,7 @@ int sim_run_files(struct sim_run *settings)
         return CLI_USAGE;
     }
     note_idle_jobs(settings, scenarios);
+    note_idle_search(settings, scenarios);
     result = sim_saved_check(settings, scenarios) && cli_options_accepted(settings->limits.strict)
                  ? set_stage(settings, scenarios)
                  : CLI_USAGE;
@@ -883,12 +964,14 @@ int sim_run_files(struct sim_run *settings)
     mem_heap_init(&settings->heap, UINT64_MAX);
     bytes_init(&settings->sum.findings, &settings->heap.mem);
     bytes_init(&settings->sum.fixes, &settings->heap.mem);
+    bytes_init(&settings->sum.groups, &settings->heap.mem);
     result = play_files(settings, scenarios);
     if (settings->realnet != NULL) {
         cli_host.realnet->drop(settings->realnet);
     }
     bytes_drop(&settings->sum.findings);
     bytes_drop(&settings->sum.fixes);
+    bytes_drop(&settings->sum.groups);
     cli_scenarios_drop(scenarios, settings->files.count);
     return result;
 }

@@ -23,6 +23,9 @@ enum run_option {
     RUN_SEEDS,
     RUN_NEARBY,
     RUN_KNOWN,
+    RUN_FINDINGS,
+    RUN_BUDGET,
+    RUN_SAVE,
     RUN_JOBS,
     RUN_TRACE,
     RUN_PLOT,
@@ -51,8 +54,13 @@ static const struct cli_option run_options[] = {
                     "of a saved finding of programs, run only these nearby worlds, or with 0\n"
                     "only the file itself (docs/simulate/regressions.md)"},
     [RUN_KNOWN] =
-        KNOWN_OPTION("ignore the findings that FILE lists, as for `sim fuzz`, in the worlds\n"
-                     "that follow a saved finding"),
+        KNOWN_OPTION("only count the findings that FILE lists, as for `sim fuzz`, in a range of\n"
+                     "seeds and in the worlds that follow a saved finding"),
+    [RUN_FINDINGS] = FINDINGS_OPTION("stop a range of seeds after N failures (default: 1)"),
+    [RUN_BUDGET] =
+        BUDGET_OPTION("time limit for the seeds of each file, such as 60s or 5m (default: none)"),
+    [RUN_SAVE] = SAVE_OPTION("shrink the first failed seed of each group, and save it in DIR\n"
+                             "(docs/simulate/searches.md)"),
     [RUN_JOBS] = JOBS_OPTION("distribute the seeds or the nearby worlds over N worker processes"),
     [RUN_TRACE] = {"trace", 0, "none|roles|messages|full",
                    "level of detail in the timeline (default: roles)"},
@@ -171,6 +179,9 @@ static int option_set(struct sim_run *settings, int option, const char *value)
     case RUN_TOLERANCE:
         return cli_time("tolerance", value, &settings->tolerance_us) ? CLI_OK : CLI_USAGE;
     case RUN_KNOWN:
+    case RUN_FINDINGS:
+    case RUN_BUDGET:
+    case RUN_SAVE:
     case RUN_JOBS:
     case RUN_JSON:
     case RUN_STRICT:
@@ -193,8 +204,14 @@ static bool outputs_are_ready(const struct sim_run *settings)
 {
     return (settings->plot == NULL || cli_plot_ready(settings->plot)) &&
            (settings->history == NULL || cli_can_write(settings->history)) &&
+           (settings->limits.save == NULL || cli_can_fill(settings->limits.save)) &&
            sim_keep_ready(&settings->keep) &&
            (settings->limits.junit == NULL || junit_begin(settings->limits.junit, "sim run"));
+}
+
+static bool has_search_options(const struct search_limits *limits)
+{
+    return limits->save != NULL || limits->findings > 0 || limits->budget_us > 0;
 }
 
 /* Returns why the options that choose the runs do not fit together, or NULL. */
@@ -207,6 +224,11 @@ static const char *seeds_problem(const struct sim_run *settings)
         (settings->seed != 0 || settings->seeds_given)) {
         return "--nearby cannot be combined with --seed or --seeds, because each nearby world has "
                "its own seed";
+    }
+    if (has_search_options(&settings->limits) &&
+        (settings->seed != 0 || settings->live || settings->against != NULL)) {
+        return "--save, --findings and --budget search a range of seeds; specify --seeds A..B, and "
+               "no --seed, --live or --against";
     }
     if (settings->saved.nearby == SIM_NEARBY_RANGE &&
         (sim_run_has_outputs(settings) || settings->against != NULL)) {
@@ -437,6 +459,7 @@ const struct cli_command cli_sim_run = {
              "options:\n"
              "  --seed N          vary the timing, and the faults of a `fuzz` line\n"
              "  --seeds A..B      run these seeds, and show the first that fails\n"
+             "  --save DIR        shrink that seed to a scenario file in DIR\n"
              "  --trace LEVEL     none, roles (the default), messages (with logs) or full\n"
              "  --keep DIR        save the output and the files of each program in DIR\n"
              "  --view OUT.html   write a page for stepping through the run\n"

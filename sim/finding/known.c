@@ -142,17 +142,29 @@ uint32_t known_find(const struct known_findings *known, const char *name,
     return known->count;
 }
 
-bool known_has(const struct known_findings *known, const struct scenario *scenario,
-               const struct run_report *report)
+static const struct run_story no_story;
+
+uint32_t known_find_run(const struct known_findings *known, const struct scenario *scenario,
+                        const struct run_report *report)
 {
-    static const struct run_story none;
     char buffer[FINDING_NAME_BYTES];
     struct text name;
 
     if (!run_is_failure(report->result) || report->result == RUN_INVALID || report->lost) {
-        return false;
+        return known->count;
     }
     text_init(&name, buffer, sizeof(buffer));
     finding_put_name(scenario, report, &name);
-    return known_find(known, buffer, report->story == NULL ? &none : report->story) < known->count;
+    return known_find(known, buffer, report->story == NULL ? &no_story : report->story);
+}
+
+uint32_t known_find_death(const struct known_findings *known, const char *death)
+{
+    return known_find(known, death, &no_story);
+}
+
+bool known_has(const struct known_findings *known, const struct scenario *scenario,
+               const struct run_report *report)
+{
+    return known_find_run(known, scenario, report) < known->count;
 }

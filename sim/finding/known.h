@@ -1,4 +1,4 @@
-/* known.h - the file of `sim fuzz --known`: findings that a search counts, but does not report. */
+/* known.h - the file of `--known`: findings that a search counts, but does not report. */
 #ifndef SIM_FINDING_KNOWN_H
 #define SIM_FINDING_KNOWN_H
 
@@ -19,6 +19,11 @@ const char *known_parse(struct span file, struct known_findings *known, uint32_t
 /* The first entry that the finding matches; known->count if there is none. */
 uint32_t known_find(const struct known_findings *known, const char *name,
                     const struct run_story *story);
+/* The same for the failure of a run. An expected loss and an invalid run match no entry. */
+uint32_t known_find_run(const struct known_findings *known, const struct scenario *scenario,
+                        const struct run_report *report);
+/* The same for a run that has ended its worker process in this way. */
+uint32_t known_find_death(const struct known_findings *known, const char *death);
 /* Does the failure of a run match an entry? */
 bool known_has(const struct known_findings *known, const struct scenario *scenario,
                const struct run_report *report);

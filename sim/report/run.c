@@ -272,9 +272,7 @@ void cli_report_seeds(FILE *out, const struct cli_seeds *seeds,
     const char *name = seeds->name;
     const struct run_report word = {
         .result = result->worst, .interrupted = result->interrupted, .inverted = seeds->must_fail};
-    uint64_t last = result->interrupted ? seeds->first + result->completed - 1
-                    : result->failed > 0 && !seeds->keep_going ? result->first_failed
-                                                               : seeds->last;
+    uint64_t last = seeds->first + result->completed - 1;
     bool good = result->worst == RUN_GOOD && result->unseen == 0;
 
     if (result->unseen > 0 && result->worst == RUN_GOOD) {
@@ -456,16 +454,22 @@ void cli_json_run(FILE *out, const struct scenario *scenario, const struct run_r
     json_end_line(&json);
 }
 
-void cli_json_add(struct cli_json_sum *sum, const char *name, const struct run_report *report,
-                  uint64_t wall_us)
+void cli_json_add_counts(struct cli_json_sum *sum, const struct run_report *report,
+                         uint64_t wall_us)
 {
-    struct json findings = json_entries(&sum->findings);
-
     sum->seeds++;
     sum->events += report->counts.events;
     sum->messages += report->counts.messages;
     sum->sim_us += report->sim_us;
     sum->wall_us += wall_us;
+}
+
+void cli_json_add(struct cli_json_sum *sum, const char *name, const struct run_report *report,
+                  uint64_t wall_us)
+{
+    struct json findings = json_entries(&sum->findings);
+
+    cli_json_add_counts(sum, report, wall_us);
     if (report->result != RUN_GOOD) {
         json_finding(&findings, name, report);
     }
@@ -493,6 +497,11 @@ void cli_json_summary(FILE *out, const struct cli_json_sum *sum, bool interrupte
     json_put_list(&json, "findings");
     json_put_raw(&json, NULL, bytes_span(&sum->findings));
     json_list_end(&json);
+    if (sum->groups.len > 0) {
+        json_put_list(&json, "groups");
+        json_put_raw(&json, NULL, bytes_span(&sum->groups));
+        json_list_end(&json);
+    }
     json_put_list(&json, "probes");
     json_list_end(&json);
     json_end_line(&json);

@@ -24,8 +24,11 @@ void cli_json_run(FILE *out, const struct scenario *scenario, const struct run_r
 struct cli_json_sum {
     uint64_t seeds, events, messages, sim_us, wall_us;
     uint32_t files, files_passed, files_failed, files_not_run;
-    struct bytes findings, fixes; /* the items of these lists, for json_entries */
+    struct bytes findings, fixes, groups; /* the items of these lists, for json_entries */
 };
+void cli_json_add_counts(struct cli_json_sum *sum, const struct run_report *report,
+                         uint64_t wall_us);
+/* The same, and list its failure. */
 void cli_json_add(struct cli_json_sum *sum, const char *name, const struct run_report *report,
                   uint64_t wall_us);
 /* `interrupted`: by a signal. */

@@ -1,16 +1,17 @@
 #include "sim/search/seeds.h"
+#include "base/ensure.h"
 #include "base/hash.h"
+#include "base/minmax.h"
 #include "command/command.h"
 #include "sim/finding/finding.h"
 #include "sim/load/guests.h"
 #include "sim/scenario/verbs.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/stop.h"
-#include "sim/search/workers.h"
 #include "sim/support/protocol_traits.h"
 
+#include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 void cli_seeds_warn_if_single(const char *value)
 {
@@ -53,7 +54,7 @@ struct sometimes {
     uint32_t count;
 };
 
-struct slot {
+struct seed_counts {
     enum run_result result;
     uint64_t sim_us, seed, fingerprint;
     struct sim_counts counts;
@@ -64,176 +65,260 @@ struct slot {
     struct workload_summary workload;
 };
 
-struct loop {
-    struct run *run;
-    const struct cli_seeds *seeds;
-    void (*each)(void *context, const struct run_report *report);
-    void *context;
-    struct cli_seeds_result *result;
-    struct sometimes sometimes;
-    uint64_t start_us, shown_us;
-    bool show;
+struct slot {
+    struct seed_counts seed;
+    /* A story is large, so these are written only after a failure. */
+    uint32_t known; /* the index of its entry */
+    char name[FINDING_NAME_BYTES];
+    struct run_story story;
 };
 
-static bool play_seed(void *context, uint64_t task, void *buffer)
-{
-    const struct loop *loop = context;
-    const struct run_options options = {.seed = loop->seeds->first + task,
-                                        .stop_at_failure = !loop->seeds->whole,
-                                        .elsewhere = loop->seeds->elsewhere,
-                                        .fill = loop->seeds->fill,
-                                        .sabotage = loop->seeds->sabotage};
-    struct slot *slot = buffer;
-    struct sometimes *sometimes = &slot->sometimes;
-    struct run_report report;
+struct range {
+    struct run *run;
+    const struct cli_seeds *seeds;
+    struct cli_seeds_result *result;
+    struct sometimes sometimes;
+    struct search_state search;
+};
 
-    stop_play(loop->run, &options, &report);
-    if (report.interrupted && report.result == RUN_GOOD) {
-        return false;
+static bool is_known(const struct cli_seeds *seeds, const struct slot *slot)
+{
+    return seeds->findings != nullptr && slot->seed.result != RUN_GOOD &&
+           slot->known < seeds->limits->known.count;
+}
+
+/* ---- in a worker ---- */
+
+static void take_counts(const struct scenario *scenario, const struct run_report *report,
+                        struct seed_counts *seed)
+{
+    struct sometimes *sometimes = &seed->sometimes;
+
+    *seed = (struct seed_counts){.result = report->result,
+                                 .sim_us = report->sim_us,
+                                 .seed = report->seed,
+                                 .fingerprint = report->fingerprint,
+                                 .again = finding_compare(scenario, report) == FINDING_SAME,
+                                 .counts = report->counts,
+                                 .evidence = report->evidence,
+                                 .workload = report->workload};
+    obligations_take(&seed->obligations, report->seed, report);
+    for (uint32_t i = 0; i < report->noop_count; i++) {
+        seed->warned = seed->warned || report->noops[i].warning;
     }
-    *slot =
-        (struct slot){.result = report.result,
-                      .sim_us = report.sim_us,
-                      .seed = options.seed,
-                      .fingerprint = report.fingerprint,
-                      .again = finding_compare(run_scenario(loop->run), &report) == FINDING_SAME,
-                      .counts = report.counts,
-                      .evidence = report.evidence,
-                      .workload = report.workload};
-    obligations_take(&slot->obligations, options.seed, &report);
-    for (uint32_t i = 0; i < report.noop_count; i++) {
-        slot->warned = slot->warned || report.noops[i].warning;
-    }
-    for (uint32_t i = 0; i < report.verdict_count && sometimes->count < SCN_SOMETIMES_MAX; i++) {
-        const struct run_verdict *verdict = &report.verdicts[i];
+    for (uint32_t i = 0; i < report->verdict_count && sometimes->count < SCN_SOMETIMES_MAX; i++) {
+        const struct run_verdict *verdict = &report->verdicts[i];
 
         if (verdict->mark == RUN_SEEN || verdict->mark == RUN_UNSEEN) {
             sometimes->lines[sometimes->count] = verdict->line->number;
             sometimes->seen[sometimes->count++] = verdict->mark == RUN_SEEN;
         }
     }
-    if (loop->each != NULL) {
-        loop->each(loop->context, &report);
+}
+
+static void take_failure(const struct range *range, const struct run_report *report,
+                         struct slot *slot)
+{
+    const struct scenario *scenario = run_scenario(range->run);
+    struct text name;
+
+    slot->known = known_find_run(&range->seeds->limits->known, scenario, report);
+    slot->story = report->story == nullptr ? (struct run_story){} : *report->story;
+    text_init(&name, slot->name, sizeof(slot->name));
+    finding_put_name(scenario, report, &name);
+}
+
+static bool play_seed(void *self, uint64_t task, void *buffer)
+{
+    const struct range *range = self;
+    const struct cli_seeds *seeds = range->seeds;
+    const struct run_options options = {
+        .seed = seeds->first + task, .stop_at_failure = !seeds->whole, .sabotage = seeds->sabotage};
+    struct slot *slot = buffer;
+    struct run_report report;
+
+    stop_play(range->run, &options, &report);
+    if (report.interrupted && report.result == RUN_GOOD) {
+        return false;
+    }
+    ENSURE(report.seed == options.seed);
+    take_counts(run_scenario(range->run), &report, &slot->seed);
+    if (report.result != RUN_GOOD) {
+        take_failure(range, &report, slot);
+    }
+    if (seeds->each != nullptr) {
+        seeds->each(seeds->context, &report, is_known(seeds, slot));
     }
     return true;
 }
 
-static void add_slot(struct loop *loop, const struct slot *slot)
-{
-    struct cli_seeds_result *result = loop->result;
-    struct sometimes *sometimes = &loop->sometimes;
+/* ---- in the parent ---- */
 
-    result->again = result->again || slot->again;
-    result->sim_us += slot->sim_us;
-    result->fingerprint += hash_u64(slot->fingerprint, slot->seed);
-    result->last_fingerprint = slot->fingerprint;
-    result->counts.events += slot->counts.events;
-    result->counts.inputs += slot->counts.inputs;
-    result->counts.messages += slot->counts.messages;
-    result->counts.message_bytes += slot->counts.message_bytes;
-    result->counts.syncs += slot->counts.syncs;
-    result->counts.crashes += slot->counts.crashes;
-    obligations_join(&result->obligations, &slot->obligations);
-    if (slot->warned && result->warned_seed == 0) {
-        result->warned_seed = slot->obligations.seed;
-    }
-    evidence_join(&result->evidence, &slot->evidence);
-    workload_range_add(&result->workload, &slot->workload);
-    for (uint32_t i = 0; i < slot->sometimes.count; i++) {
-        sometimes->lines[i] = slot->sometimes.lines[i];
-        sometimes->seen[i] = sometimes->seen[i] || slot->sometimes.seen[i];
+static void add_counts(struct range *range, const struct seed_counts *seed)
+{
+    struct cli_seeds_result *result = range->result;
+    struct sometimes *sometimes = &range->sometimes;
+
+    result->again = result->again || seed->again;
+    result->sim_us += seed->sim_us;
+    result->fingerprint += hash_u64(seed->fingerprint, seed->seed);
+    result->last_fingerprint = seed->fingerprint;
+    result->counts.events += seed->counts.events;
+    result->counts.inputs += seed->counts.inputs;
+    result->counts.messages += seed->counts.messages;
+    result->counts.message_bytes += seed->counts.message_bytes;
+    result->counts.syncs += seed->counts.syncs;
+    result->counts.crashes += seed->counts.crashes;
+    evidence_join(&result->evidence, &seed->evidence);
+    workload_range_add(&result->workload, &seed->workload);
+    for (uint32_t i = 0; i < seed->sometimes.count; i++) {
+        sometimes->lines[i] = seed->sometimes.lines[i];
+        sometimes->seen[i] = sometimes->seen[i] || seed->sometimes.seen[i];
         sometimes->count = i < sometimes->count ? sometimes->count : i + 1;
     }
 }
 
-static void show_progress(struct loop *loop)
+/* A run that ends at a known finding says nothing about the lines that it has not reached. */
+static void add_doubts(struct cli_seeds_result *result, const struct seed_counts *seed)
 {
-    const struct cli_seeds_result *result = loop->result;
-    uint64_t now_us = cli_wall_us();
-    uint64_t wall_ms = (now_us - loop->start_us) / 1000 + 1;
-
-    if (now_us - loop->shown_us < 200000) {
-        return;
+    obligations_join(&result->obligations, &seed->obligations);
+    if (seed->warned && result->warned_seed == 0) {
+        result->warned_seed = seed->seed;
     }
-    loop->shown_us = now_us;
-    fprintf(stderr,
-            CLI_PROGRESS_BEGIN "%llu of %llu seeds, %llu seeds/s, %llu events/s, %llu failed: "
-                               "%s" CLI_PROGRESS_END,
-            (unsigned long long)result->completed,
-            (unsigned long long)loop->seeds->last - (unsigned long long)loop->seeds->first + 1,
-            (unsigned long long)result->completed * 1000 / wall_ms,
-            (unsigned long long)result->counts.events * 1000 / wall_ms,
-            (unsigned long long)result->failed, loop->seeds->name);
 }
 
-static bool take_seed(void *context, uint64_t task, void *buffer, const char *death)
+static void add_to_group(const struct cli_seeds *seeds, const struct slot *slot, bool died)
 {
-    struct loop *loop = context;
-    struct cli_seeds_result *result = loop->result;
-    const struct slot *slot = buffer;
-    enum run_result outcome = death != NULL ? RUN_DEFECT : slot->result;
+    struct finding_group *group =
+        finding_group_of(&seeds->findings->groups, slot->name, &slot->story);
 
-    result->completed++;
-    if (death == NULL) {
-        add_slot(loop, slot);
+    if (group == nullptr || group->count++ > 0) {
+        return;
     }
-    if (outcome != RUN_GOOD && result->failed++ == 0) {
-        result->first_failed = loop->seeds->first + task;
-        snprintf(result->death, sizeof(result->death), "%s", death == NULL ? "" : death);
+    group->first_seed = slot->seed.seed;
+    group->result = slot->seed.result;
+    group->died = died;
+    if (seeds->found != nullptr) {
+        seeds->found(group);
     }
-    result->worst = (enum run_result)cli_worse((int)result->worst, (int)outcome);
-    if (loop->show) {
-        show_progress(loop);
+}
+
+static void add_failure(struct range *range, const struct slot *slot, const char *death)
+{
+    struct cli_seeds_result *result = range->result;
+
+    ENSURE(slot->seed.result != RUN_GOOD);
+    if (result->failed++ == 0) {
+        result->first_failed = slot->seed.seed;
+        snprintf(result->death, sizeof(result->death), "%s", death == nullptr ? "" : death);
     }
-    return (outcome == RUN_GOOD || loop->seeds->keep_going) && ferror(stdout) == 0;
+    result->worst = (enum run_result)cli_worse((int)result->worst, (int)slot->seed.result);
+    if (range->seeds->findings != nullptr) {
+        progress_clear(&range->search.progress);
+        add_to_group(range->seeds, slot, death != nullptr);
+    }
+}
+
+static bool take_seed(void *self, uint64_t task, void *buffer, const char *death)
+{
+    struct range *range = self;
+    const struct cli_seeds *seeds = range->seeds;
+    const struct known_findings *known = &seeds->limits->known;
+    struct slot *slot = buffer;
+
+    range->result->completed++;
+    if (death == nullptr) {
+        add_counts(range, &slot->seed);
+    } else {
+        *slot = (struct slot){.seed = {.result = RUN_DEFECT, .seed = seeds->first + task},
+                              .known = known_find_death(known, death)};
+        snprintf(slot->name, sizeof(slot->name), "%s", death);
+    }
+    if (is_known(seeds, slot)) {
+        range->result->known++;
+        (void)known_add(&seeds->findings->known, known->at[slot->known].text, 1, slot->seed.seed);
+        return true;
+    }
+    if (death == nullptr) {
+        add_doubts(range->result, &slot->seed);
+    }
+    if (slot->seed.result != RUN_GOOD) {
+        add_failure(range, slot, death);
+    }
+    return true;
+}
+
+static uint64_t count_findings(const void *self)
+{
+    return ((const struct range *)self)->result->failed;
+}
+
+static void put_progress(const void *self, struct text *line)
+{
+    const struct range *range = self;
+    const struct cli_seeds_result *result = range->result;
+    const uint64_t wall_ms = (cli_wall_us() - range->search.start_us) / 1000 + 1;
+
+    text_format(line, "%" PRIu64 " of %" PRIu64 " seeds, %" PRIu64 " seeds/s, ", result->completed,
+                range->seeds->last - range->seeds->first + 1, result->completed * 1000 / wall_ms);
+    text_format(line, "%" PRIu64 " events/s, %" PRIu64 " failed: %s",
+                result->counts.events * 1000 / wall_ms, result->failed, range->seeds->name);
 }
 
 /* A user's C code can end this process, so even a single job gets a worker for it. */
-static uint32_t jobs_for(const struct loop *loop)
+static uint32_t jobs_for(const struct guest *guest, const struct cli_seeds *seeds)
 {
-    const struct guest *guest = run_scenario(loop->run)->guest;
-    bool foreign = !protocol_traits_of(guest).is_default && !guests_in_pipe(guest) &&
-                   (cli_program.own || guests_given_count() > 0);
+    const bool is_foreign = !protocol_traits_of(guest).is_default && !guests_in_pipe(guest) &&
+                            (cli_program.own || guests_given_count() > 0);
 
-    return loop->each != NULL ? 0 : loop->seeds->jobs > 1 ? loop->seeds->jobs : foreign ? 1 : 0;
+    if (seeds->each != nullptr) {
+        return 0;
+    }
+    if (seeds->limits->jobs > 1) {
+        return seeds->limits->jobs;
+    }
+    return is_foreign ? 1 : 0;
 }
 
-void cli_seeds_play(struct run *run, const struct cli_seeds *seeds,
-                    void (*each)(void *context, const struct run_report *report), void *context,
-                    struct cli_seeds_result *result)
+static struct search_state begin(const struct guest *guest, const struct cli_seeds *seeds)
 {
-    struct loop loop = {.run = run,
-                        .seeds = seeds,
-                        .each = each,
-                        .context = context,
-                        .result = result,
-                        .start_us = cli_wall_us(),
-                        .shown_us = cli_wall_us(),
-                        .show = seeds->progress && isatty(STDERR_FILENO) != 0};
-    const struct workers_plan plan = {.count = seeds->last - seeds->first + 1,
-                                      .jobs = jobs_for(&loop),
-                                      .slot_bytes = sizeof(struct slot),
-                                      .context = &loop,
-                                      .work = play_seed,
-                                      .take = take_seed};
-    const char *why;
+    struct search_state search = search_begin(seeds->name, seeds->limits, seeds->progress);
+
+    search.jobs = jobs_for(guest, seeds);
+    search.findings = MAX(search.findings, 1);
+    if (seeds->findings == nullptr) {
+        search.findings = 1;
+        search.deadline_us = UINT64_MAX;
+    }
+    return search;
+}
+
+void cli_seeds_play(struct run *run, const struct cli_seeds *seeds, struct cli_seeds_result *result)
+{
+    struct range range = {.run = run,
+                          .seeds = seeds,
+                          .result = result,
+                          .search = begin(run_scenario(run)->guest, seeds)};
+    const struct source source = {.count = seeds->last - seeds->first + 1,
+                                  .slot_bytes = sizeof(struct slot),
+                                  .play = play_seed,
+                                  .take = take_seed,
+                                  .count_findings = count_findings,
+                                  .put_progress = put_progress};
 
     *result = (struct cli_seeds_result){.worst = RUN_GOOD};
-    if (workers_run(&plan, &why) == WORKERS_BROKEN) {
-        result->broken = why;
-    }
-    if (loop.show) {
-        fprintf(stderr, "\r\033[K");
-    }
-    result->wall_us = cli_wall_us() - loop.start_us;
-    result->interrupted = stop_asked() && result->failed == 0 && result->completed < plan.count;
+    result->timed_out = search_run(&range.search, &source, &range) == SEARCH_TIMED_OUT;
+    result->broken = range.search.broken;
+    result->wall_us = cli_wall_us() - range.search.start_us;
+    result->interrupted = stop_asked() && result->failed == 0 && result->completed < source.count;
+    ENSURE(result->failed + result->known <= result->completed);
     /* After an interruption or a failure, the rest might have seen it. A saved finding does not owe
      * it. */
-    for (uint32_t i = loop.sometimes.count;
+    for (uint32_t i = range.sometimes.count;
          !result->interrupted && result->worst == RUN_GOOD && i-- > 0;) {
-        if (!loop.sometimes.seen[i] && !scn_is_finding_of_programs(run_scenario(run))) {
+        if (!range.sometimes.seen[i] && !scn_is_finding_of_programs(run_scenario(run))) {
             result->unseen++;
-            result->unseen_line = loop.sometimes.lines[i];
+            result->unseen_line = range.sometimes.lines[i];
         }
     }
 }

@@ -2,30 +2,44 @@
 #ifndef SIM_SEARCH_SEEDS_H
 #define SIM_SEARCH_SEEDS_H
 
+#include "sim/finding/groups.h"
 #include "sim/runner/runner.h"
+#include "sim/search/loop.h"
 #include "sim/search/obligations.h"
+
+struct seeds_findings {
+    struct finding_groups groups;
+    struct known_findings known; /* the entries of --known, with their counts */
+};
 
 struct cli_seeds {
     uint64_t first, last;
-    bool elsewhere; /* see struct run_options, like the next two */
-    uint8_t fill;
-    const char *sabotage;
-    bool progress;    /* show a progress line on a terminal */
-    bool keep_going;  /* do not stop at the first failure */
-    bool whole;       /* a run continues after a failed expectation */
-    bool must_fail;   /* the scenario has a `must fail` line */
-    uint32_t jobs;    /* processes that share the seeds; 0: one */
-    const char *name; /* shown in the progress line */
+    const char *name;     /* of the file */
+    const char *sabotage; /* see struct run_options */
+    bool whole;           /* a run continues after a failed expectation */
+    bool must_fail;       /* the scenario has a `must fail` line */
+    enum progress_place progress;
+    const struct search_limits *limits;
+    /* nullptr if the range is no search, as with a saved finding. All its seeds must then pass,
+     * and of the limits only --jobs applies. */
+    struct seeds_findings *findings;
+    /* Receives every report, in this process, unless it is nullptr. */
+    void (*each)(void *context, const struct run_report *report, bool is_known);
+    /* Called at once for the first finding of each group, unless it is nullptr. */
+    void (*found)(struct finding_group *group);
+    void *context;
 };
 struct cli_seeds_result {
-    uint64_t completed, failed;
-    uint64_t first_failed; /* seed */
+    uint64_t completed;
+    uint64_t failed, known; /* the former are not among the latter */
+    uint64_t first_failed;  /* seed */
     enum run_result worst;
     struct sim_counts counts; /* totals */
     uint64_t sim_us, wall_us;
     uint64_t fingerprint; /* combines the fingerprints of all runs */
     uint64_t last_fingerprint;
     bool interrupted;     /* by a signal, after `completed` seeds */
+    bool timed_out;       /* the same, by --budget */
     bool again;           /* a saved finding of programs has violated the same as before */
     uint32_t unseen;      /* `sometimes` lines that no seed made true */
     uint32_t unseen_line; /* the first of them */
@@ -34,11 +48,10 @@ struct cli_seeds_result {
     struct evidence evidence;
     struct workload_range workload;
     char death[64];     /* how the first failed seed ended its worker process; "" if it did not */
-    const char *broken; /* why the seeds could not be run; else NULL */
+    const char *broken; /* why the seeds could not be run, which was printed; else NULL */
 };
-/* Run the seeds first..last; `each` (may be NULL) receives every report. */
+/* Run the seeds first..last. Without --findings, the first failure ends them. */
 void cli_seeds_play(struct run *run, const struct cli_seeds *seeds,
-                    void (*each)(void *context, const struct run_report *report), void *context,
                     struct cli_seeds_result *result);
 /* Whoever writes --seeds 200 may expect 200 seeds, and would take one pass for all of them. */
 void cli_seeds_warn_if_single(const char *value);

@@ -28,7 +28,7 @@ FILES = {
     'known.txt': 'atomic\n',
     'other.txt': 'another title\n',
     # Neither node survives a restart, and each has its own error.
-    'node.sh': 'if [ -e "$1/started" ]; then echo "fatal: the $2 is missing"; exit 1; fi\n'
+    'node.sh': 'if [ -e "$1/started" ]; then echo "fatal: the $2 is missing"; kill -ABRT $$; fi\n'
                'echo >"$1/started"\necho ready\nexec sleep 9999\n',
     'nodes.programs': 'n1 = sh node.sh {data} index\nn2 = sh node.sh {data} manifest\n',
     'nodes.scn': 'cluster programs nodes=2\nwithin 1s expect printed n1 "ready"\nat 1s\n',
@@ -163,6 +163,16 @@ def json_names_the_saved_file(search):
     check(any(f'"{path}"' in json.dumps(summary) for path in Path('found').glob('*.scn')), summary)
 
 
+def the_time_limit_ends_it(search):
+    check('time limit' in sim(f'{search(ENDLESS)} -j1 --budget 1s', 0), 'the output does not name the time limit')
+
+
+def only_known_findings_are_no_pass(search):
+    Path('forgets-random.scn').write_text(PAYMENT % '' + 'fuzz seeds=1..3\nnever expect t1 is up\n')
+    Path('known.txt').write_text('t1 is up\n')
+    check('every seed has ended at a known' in sim(f'{search(FORGETS)} --known known.txt', 3), "another reason is given")
+
+
 BEHAVIOURS = (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_counted, a_finding_is_shrunk_and_replays,
               only_a_complete_fix_is_confirmed, ctrl_c_leaves_a_summary,
               the_death_of_a_worker_is_a_finding, the_jobs_do_not_change_the_findings, json_names_the_saved_file)
@@ -172,9 +182,7 @@ GAPS = {
     guided: (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_counted, only_a_complete_fix_is_confirmed),
     explore: (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_counted, a_finding_is_shrunk_and_replays,
               only_a_complete_fix_is_confirmed),
-    seeds: (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_counted, a_finding_is_shrunk_and_replays,
-            only_a_complete_fix_is_confirmed, the_death_of_a_worker_is_a_finding,
-            the_jobs_do_not_change_the_findings, json_names_the_saved_file),
+    seeds: (),
 }
 
 
@@ -197,4 +205,7 @@ def run_cell(behaviour, search):
 for row in GAPS:
     for column in BEHAVIOURS:
         run_cell(column, row)
+# The other searches have such tests of their own.
+run_cell(the_time_limit_ends_it, seeds)
+run_cell(only_known_findings_are_no_pass, seeds)
 finish()
