@@ -7,10 +7,11 @@
 #include "sim/load/scenarios.h"
 #include "sim/report/advice.h"
 #include "sim/scenario/violated.h"
+#include "sim/search/loop.h"
 #include "sim/search/seeds.h"
 #include "sim/search/stop.h"
-#include "sim/search/workers.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -18,21 +19,20 @@
  * events. A few always run, because the shrunk file may have lost a second way to the bug. */
 #define NEAR_REPORTED_LEAST  3u
 #define NEAR_REPORTED_MAX    30u
-#define NEAR_REPORTED_EVENTS 20000u    /* about 5 CPU seconds of small servers */
-#define START_EVENTS         400u      /* the start of a server costs about so many */
-#define REMIND_US            30000000u /* without a terminal */
+#define NEAR_REPORTED_EVENTS 20000u /* about 5 CPU seconds of small servers */
+#define START_EVENTS         400u   /* the start of a server costs about so many */
 
 /* Some worlds of one file: that file itself, or a range of its nearby worlds. */
 struct round {
     const struct confirm_ask *ask;
+    struct search_state *search; /* of all rounds */
     struct confirmation *result;
     const struct scenario *scenario;
-    uint64_t first, count;
+    uint64_t first, count, done;
     uint64_t events, events_limit; /* the latter is 0 if there is none */
-    uint64_t shown_us;
-    uint64_t seed;           /* of the file itself; 0: its own */
-    bool any_counts;         /* a world has met all obligations */
-    struct obligations open; /* in all worlds that have passed */
+    uint64_t seed;                 /* of the file itself; 0: its own */
+    bool any_counts;               /* a world has met all obligations */
+    struct obligations open;       /* in all worlds that have passed */
     struct obligation first_open;
 };
 
@@ -110,7 +110,7 @@ static void take_report(const struct round *round, const struct run *run,
     slot->events =
         report->counts.events + START_EVENTS * evidence_all(&report->evidence, EVIDENCE_STARTS);
     slot->likeness = finding_compare(world, report);
-    slot->known = known_has(round->ask->known, world, report);
+    slot->known = known_has(&round->ask->limits->known, world, report);
     obligations_take(&slot->open, round->first + 1, report);
     take_warning(report, &slot->warning);
     if (report->story != NULL) {
@@ -253,17 +253,18 @@ static bool is_decided(const struct confirmation *result)
            (result->again.count > 0 && !result->again_is_known) || result->other.count > 0;
 }
 
-static void show_progress(struct round *round, uint64_t done)
+static void put_progress(const void *self, struct text *line)
 {
-    const bool terminal = isatty(STDERR_FILENO) != 0;
+    const struct round *round = self;
 
-    if (round->ask->progress && (terminal || cli_wall_us() - round->shown_us > REMIND_US)) {
-        round->shown_us = cli_wall_us();
-        fprintf(stderr, "%s%llu of %s%llu worlds near %s%s", terminal ? CLI_PROGRESS_BEGIN : "",
-                (unsigned long long)done, round->events_limit > 0 ? "at most " : "",
-                (unsigned long long)round->count, round->scenario->file,
-                terminal ? CLI_PROGRESS_END : "\n");
-    }
+    text_format(line, "%" PRIu64 " of %s%" PRIu64 " worlds near %s", round->done,
+                round->events_limit > 0 ? "at most " : "", round->count, round->scenario->file);
+}
+
+static bool has_used_its_events(const struct round *round)
+{
+    return round->events_limit > 0 && round->events >= round->events_limit &&
+           round->done >= NEAR_REPORTED_LEAST;
 }
 
 static bool take(void *context, uint64_t task, void *buffer, const char *death)
@@ -288,41 +289,36 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
     } else {
         add_failure(result, slot);
     }
-    if (is_decided(result)) {
-        return false;
-    }
-    show_progress(round, task + 1);
-    return round->events_limit == 0 || round->events < round->events_limit ||
-           task + 1 < NEAR_REPORTED_LEAST;
+    round->done = task + 1;
+    return !is_decided(result) && !has_used_its_events(round);
 }
 
 /* ---- the rounds ---- */
 
 static void run_round(struct round *round)
 {
-    const struct workers_plan plan = {.count = round->count,
-                                      .jobs = round->ask->jobs,
-                                      .window = 2 * round->ask->jobs,
-                                      .slot_bytes = sizeof(struct slot),
-                                      .context = round,
-                                      .work = play,
-                                      .take = take};
+    const struct source source = {.count = round->count,
+                                  .window = 2 * round->search->jobs,
+                                  .slot_bytes = sizeof(struct slot),
+                                  .play = play,
+                                  .take = take,
+                                  .put_progress = put_progress};
     struct confirmation *result = round->result;
-    const char *why = NULL;
-    enum workers_end end;
+    enum search_end end;
 
-    if (round->scenario == NULL || round->count == 0 || is_decided(result)) {
+    if (round->scenario == NULL || is_decided(result)) {
         return;
     }
     fflush(stdout);
-    round->shown_us = cli_wall_us();
-    end = workers_run(&plan, &why);
-    fputs(round->ask->progress && isatty(STDERR_FILENO) != 0 ? "\r\033[K" : "", stderr);
-    if (end == WORKERS_BROKEN) {
-        cli_error(round->scenario->file, why);
+    round->done = 0;
+    end = search_run(round->search, &source, round);
+    ENSURE(end != SEARCH_FOUND_ENOUGH);
+    if (end == SEARCH_BROKEN) {
         result->exit_code = CLI_DEFECT;
+    } else if (end == SEARCH_TIMED_OUT || end == SEARCH_OUTPUT_FAILED) {
+        result->exit_code = CLI_NO_PROGRESS;
     }
-    if (!is_decided(result) && (end == WORKERS_BROKEN || end == WORKERS_INTERRUPTED)) {
+    if (end != SEARCH_COMPLETE && end != SEARCH_STOPPED && !is_decided(result)) {
         result->verdict = CONFIRM_INCOMPLETE;
     }
 }
@@ -467,7 +463,7 @@ static void decide(const struct round *nearby, const struct round *reported)
         result->only_warned = true;
     }
     if (result->verdict == CONFIRM_UNTESTED) {
-        result->exit_code = nearby->ask->strict ? CLI_USAGE : CLI_OK;
+        result->exit_code = nearby->ask->limits->strict ? CLI_USAGE : CLI_OK;
     }
     if (result->other.count > 0 && result->exit_code == CLI_OK) {
         result->exit_code = (int)result->other.result;
@@ -478,13 +474,17 @@ static void decide(const struct round *nearby, const struct round *reported)
 void confirm_run(const struct confirm_ask *ask, struct confirmation *result)
 {
     const struct saved_plan plan = saved_plan(ask->scenario);
-    struct round nearby = {.ask = ask, .result = result, .scenario = ask->scenario};
-    struct round reported = {.ask = ask, .result = result, .count = 1};
+    struct search_state search =
+        search_begin(ask->scenario->file, ask->limits, PROGRESS_ALSO_IN_LOG);
+    struct round nearby = {
+        .ask = ask, .search = &search, .result = result, .scenario = ask->scenario};
+    struct round reported = {.ask = ask, .search = &search, .result = result, .count = 1};
     struct scenario *whole = NULL;
 
     *result = (struct confirmation){.rate = plan.rate};
     if (ask->file_failed) {
         run_round(&(struct round){.ask = ask,
+                                  .search = &search,
                                   .result = result,
                                   .scenario = ask->scenario,
                                   .count = 1,
@@ -504,6 +504,7 @@ void confirm_run(const struct confirm_ask *ask, struct confirmation *result)
         nearby.count = result->last + 1 - nearby.first;
         run_round(&nearby);
         run_round(&(struct round){.ask = ask,
+                                  .search = &search,
                                   .result = result,
                                   .scenario = whole,
                                   .first = 1,

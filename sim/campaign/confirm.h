@@ -4,9 +4,8 @@
 #define SIM_CAMPAIGN_CONFIRM_H
 
 #include "base/json.h"
-#include "command/command.h"
-#include "sim/finding/known.h"
 #include "sim/load/saved.h"
+#include "sim/search/limits.h"
 #include "sim/search/obligations.h"
 
 #include <limits.h>
@@ -15,13 +14,10 @@
 
 struct confirm_ask {
     const struct scenario *scenario;
-    const struct known_findings *known;
-    const char *known_options; /* " --known FILE" for each file */
-    uint64_t first, last;      /* only these nearby worlds; 0: the worlds that the file asks for */
-    uint32_t jobs;
-    bool file_failed; /* with `failed_seed`, and in another way than when it was saved */
+    const struct search_limits *limits;
+    uint64_t first, last; /* only these nearby worlds; 0: the worlds that the file asks for */
+    bool file_failed;     /* with `failed_seed`, and in another way than when it was saved */
     uint64_t failed_seed;
-    bool strict, progress;
 };
 
 struct confirm_failure {
@@ -44,7 +40,7 @@ enum confirm_verdict {
     CONFIRM_STILL_FAILS,
     CONFIRM_OTHER_FAILURE,
     CONFIRM_UNTESTED,   /* nothing has failed, but there is a warning or no evidence */
-    CONFIRM_INCOMPLETE, /* after a signal, or an error that was printed */
+    CONFIRM_INCOMPLETE, /* after a signal, the time limit, or an error that was printed */
 };
 
 /* What has become of the nearby worlds of the file. */

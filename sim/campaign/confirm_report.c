@@ -49,8 +49,8 @@ static const char *command_for_more(const struct confirm_ask *ask,
     struct text command;
 
     put_run(ask->scenario->file, buffer, &command);
-    text_format(&command, "%s --nearby %llu..%llu", ask->known_options, (llu)result->last + 1,
-                ((llu)result->last + 1) * (MORE_WORLDS + 1));
+    text_format(&command, "%s --nearby %llu..%llu", ask->limits->known_options,
+                (llu)result->last + 1, ((llu)result->last + 1) * (MORE_WORLDS + 1));
     return buffer->at;
 }
 
@@ -238,7 +238,8 @@ static void print_untested(FILE *out, const struct confirm_ask *ask,
     text_init(&why, reason, sizeof(reason));
     put_weakness(ask, result, &why);
     fprintf(out, "%s %sconfirms no fix%s, because ", ask->scenario->file,
-            cli_colour(out, ask->strict ? CLI_RED : CLI_YELLOW), cli_colour(out, CLI_PLAIN));
+            cli_colour(out, ask->limits->strict ? CLI_RED : CLI_YELLOW),
+            cli_colour(out, CLI_PLAIN));
     if (result->only_warned) {
         fprintf(out, "%s\n  timeline: %s\n", reason,
                 command_for(ask, result, &result->warning.world, &command));

@@ -6,7 +6,6 @@
 #include "sim/report/junit.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/stop.h"
-#include "sim/search/workers.h"
 
 #include <string.h>
 
@@ -68,15 +67,11 @@ int sim_saved_confirm(struct sim_run *settings, const struct scenario *scenario,
 {
     const struct sim_saved *saved = &settings->saved;
     const struct confirm_ask ask = {.scenario = scenario,
-                                    .known = &settings->limits.known,
-                                    .known_options = settings->limits.known_options,
+                                    .limits = &settings->limits,
                                     .first = saved->first,
                                     .last = saved->last,
-                                    .jobs = workers_count(settings->limits.jobs),
                                     .file_failed = replay->failed,
-                                    .failed_seed = replay->failed_seed,
-                                    .strict = settings->limits.strict,
-                                    .progress = !settings->limits.json};
+                                    .failed_seed = replay->failed_seed};
     const struct span title = violated_title(&scenario->finding);
     struct confirmation result = {.verdict = CONFIRM_STILL_FAILS, .again.count = 1};
 
