@@ -3,7 +3,7 @@
 #define SIM_CAMPAIGN_EXPLORE_JOBS_H
 
 #include "sim/search/explore/explore.h"
-#include "sim/search/limits.h"
+#include "sim/search/loop.h"
 
 struct explore_settings {
     const char *file;
@@ -14,15 +14,6 @@ struct explore_settings {
     uint32_t depth;
     bool print;
     bool warned; /* the parser has printed a warning */
-};
-
-/* Why a search has ended. */
-enum explore_end {
-    EXPLORE_COMPLETE,
-    EXPLORE_INTERRUPTED,
-    EXPLORE_TIMED_OUT,
-    EXPLORE_FOUND_ENOUGH,
-    EXPLORE_BROKEN, /* a worker process could not be started, or memory ran out */
 };
 
 /* The single faults, or the pairs. */
@@ -36,9 +27,9 @@ struct explore_search {
     const struct explore_settings *settings;
     const struct guest *guest;
     struct explore *explore;
-    uint64_t start_us;
+    struct search_state state;
     struct explore_stage stages[EXPLORE_DEPTH_MAX];
-    enum explore_end end;
+    enum search_end end; /* SEARCH_STOPPED: memory ran out */
 };
 
 /* Play the units of a stage in worker processes, and set search->end. The

@@ -1,29 +1,23 @@
 #include "sim/campaign/explore_jobs.h"
 
-#include "base/mem.h"
-#include "base/minmax.h"
-#include "base/strings.h"
+#include "base/ensure.h"
 #include "command/json.h"
 #include "sim/campaign/closing.h"
 #include "sim/campaign/explore_report.h"
-#include "sim/finding/fields.h"
-#include "sim/load/folders.h"
+#include "sim/campaign/explore_save.h"
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/report/evidence.h"
+#include "sim/report/findings.h"
 #include "sim/report/junit.h"
 #include "sim/report/story.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 /* explore_report.c - the verdict of `sim explore`, its counts and its findings. */
 
-#define ULL(number)    ((unsigned long long)(number))
-#define SAVED_NAME_MAX 200u /* leaves room for the rest of a file name */
+#define ULL(number) ((unsigned long long)(number))
 
 struct conclusion {
     struct verdict verdict;
@@ -34,9 +28,8 @@ struct conclusion {
 struct shown {
     const struct explore_finding *finding;
     struct run_found found;
-    struct run_story story;
+    struct finding_group group;
     bool reproduced;
-    char path[PATH_MAX]; /* empty if it was not saved */
 };
 
 static const char *const outcome_words[EXPLORE_OUTCOMES] = {
@@ -49,23 +42,41 @@ static const char *const stage_names[EXPLORE_DEPTH_MAX] = {"singles", "pairs"};
 
 /* ---- the verdict ---- */
 
+static bool has_failed(const struct explore_search *search)
+{
+    return search->end == SEARCH_STOPPED || search->end == SEARCH_OUTPUT_FAILED ||
+           search->end == SEARCH_BROKEN;
+}
+
+static const char *name_end(enum search_end end)
+{
+    switch (end) {
+    case SEARCH_INTERRUPTED:
+        return "the search was interrupted";
+    case SEARCH_TIMED_OUT:
+        return "the time limit was reached";
+    case SEARCH_FOUND_ENOUGH:
+        return "--findings ended the search";
+    case SEARCH_STOPPED:
+    case SEARCH_OUTPUT_FAILED:
+    case SEARCH_BROKEN:
+        return "the search failed";
+    case SEARCH_COMPLETE:
+        break;
+    }
+    UNREACHABLE();
+}
+
 static void put_incomplete(const struct explore_search *search, struct text *why)
 {
-    static const char *const reasons[] = {
-        [EXPLORE_COMPLETE] = "",
-        [EXPLORE_INTERRUPTED] = "the search was interrupted",
-        [EXPLORE_TIMED_OUT] = "the time limit was reached",
-        [EXPLORE_FOUND_ENOUGH] = "--findings ended the search",
-        [EXPLORE_BROKEN] = "the search failed",
-    };
     bool in_pairs = search->stages[0].done == search->stages[0].units;
     const struct explore_stage *stage = &search->stages[in_pairs ? 1 : 0];
 
-    text_str(why, reasons[search->end]);
+    text_str(why, name_end(search->end));
     text_format(why, " after %u%% of the %s",
                 (uint32_t)(stage->units == 0 ? 0 : stage->done * 100 / stage->units),
                 in_pairs ? "pairs" : "single faults");
-    if (stage->done > 0 && search->end != EXPLORE_BROKEN) {
+    if (stage->done > 0 && !has_failed(search)) {
         text_str(why, "; the rest of them would take ");
         explore_put_remaining(stage, why);
     }
@@ -118,6 +129,14 @@ static bool put_undecided(const struct explore_search *search, const struct expl
     return why->len > 0;
 }
 
+/* The run with the ending alone does not count as a pass, since it has no extra fault. */
+static bool has_only_known(const struct explore_plan *plan, const struct explore_tally *sum)
+{
+    const uint64_t known = sum->outcomes[EXPLORE_KNOWN];
+
+    return known > 0 && known + plan->control.outcomes[EXPLORE_PASSED] == sum->runs;
+}
+
 /* Only the search knows some of the reasons. It writes the first one that applies to `why`. */
 static void gather(const struct explore_search *search, const struct explore_tally *sum,
                    struct verdict_facts *facts, struct text *why)
@@ -134,13 +153,16 @@ static void gather(const struct explore_search *search, const struct explore_tal
     } else if (violated > 0) {
         facts->worst = CLI_VIOLATED;
         text_format(why, "%llu %s failed", ULL(violated), violated == 1 ? "run" : "runs");
-        if (search->end != EXPLORE_COMPLETE) {
+        if (search->end != SEARCH_COMPLETE) {
             text_str(why, "; ");
             put_incomplete(search, why);
         }
-    } else if (search->end != EXPLORE_COMPLETE) {
-        *(search->end == EXPLORE_BROKEN ? &facts->broken : &facts->incomplete) = why->at;
+    } else if (search->end != SEARCH_COMPLETE) {
+        *(has_failed(search) ? &facts->broken : &facts->incomplete) = why->at;
         put_incomplete(search, why);
+    } else if (has_only_known(plan, sum)) {
+        facts->untested = why->at;
+        text_str(why, "every run has ended at a known finding; leave out its faults with --faults");
     } else if (sum->finding_count == 0 && search->stages[0].tally.runs == 0) {
         facts->untested = why->at;
         text_str(why, "no event in the window allows one of the faults; the file's run ends at ");
@@ -150,6 +172,9 @@ static void gather(const struct explore_search *search, const struct explore_tal
         text_str(why, "none of the faults had an effect; use other --faults or a wider --window");
     } else if (put_undecided(search, sum, why)) {
         facts->undecided = why->at;
+    } else if (sum->outcomes[EXPLORE_KNOWN] > 0) {
+        text_str(why,
+                 "apart from the known findings, no check was violated, and every run recovered");
     } else {
         text_str(why, "no check was violated, and every run recovered");
     }
@@ -180,93 +205,27 @@ static void decide(const struct explore_search *search, const struct explore_tal
 
 /* ---- findings ---- */
 
-static bool has_text(const char *path, struct span text)
+/* The entries of --known, with their numbers of runs. */
+static void count_known(const struct explore_search *search, const struct explore_tally *sum,
+                        struct known_findings *known)
 {
-    FILE *file = fopen(path, "rb");
-    size_t at = 0;
-
-    if (file == NULL) {
-        return false;
+    *known = search->settings->limits.known;
+    for (uint32_t i = 0; i < known->count; i++) {
+        known->at[i].worlds = sum->known[i];
     }
-    while (at < text.len && getc(file) == text.at[at]) {
-        at++;
-    }
-    fclose(file);
-    return at == text.len;
 }
 
-/* Write DIR/NAME-explored-N.scn with the lowest free N, unless one of these files has this text. A
- * partly written scenario might pass, so it is removed. */
-static bool write_new(const struct explore_settings *settings, struct span text, char *path)
+/* Empty if the run has no verdict. */
+static const char *title_of(const struct shown *shown, char title[FINDING_TITLE_BYTES])
 {
-    const char *slash = strrchr(settings->file, '/');
-    const char *name = slash == NULL ? settings->file : slash + 1;
-    size_t len = strlen(name);
-    size_t suffix = strlen(FOLDERS_SUFFIX);
-    struct stat status;
-    FILE *file = NULL;
-    bool good;
-
-    len -= len > suffix && strcmp(name + len - suffix, FOLDERS_SUFFIX) == 0 ? suffix : 0;
-    len = MIN(len, SAVED_NAME_MAX);
-    for (uint32_t nth = 1; file == NULL; nth++) {
-        if (snprintf(path, PATH_MAX, "%s/%.*s-explored-%u" FOLDERS_SUFFIX, settings->limits.save,
-                     (int)len, name, nth) >= PATH_MAX) {
-            cli_error(settings->limits.save, "this name is too long; choose another directory");
-            return false;
-        }
-        file = fopen(path, "wbx");
-        if (file == NULL && errno != EEXIST) {
-            cli_error(path, strerror(errno));
-            return false;
-        }
-        if (file == NULL && stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
-            (uint64_t)status.st_size == text.len && has_text(path, text)) {
-            return true;
-        }
-    }
-    good = fwrite(text.at, 1, text.len, file) == text.len;
-    good = fclose(file) == 0 && good;
-    if (!good) {
-        cli_error(path, strerror(errno));
-        (void)unlink(path);
-    }
-    return good;
-}
-
-static bool save(const struct explore_search *search, struct shown *shown)
-{
-    const char *file = search->settings->file;
-    char message[sizeof(shown->found.why) + 2];
-    struct mem_heap heap;
-    struct bytes all;
-    struct bytes lines;
-    bool good;
-
-    mem_heap_init(&heap, UINT64_MAX);
-    bytes_init(&all, &heap.mem);
-    bytes_init(&lines, &heap.mem);
-    field_put(&all, FIELD_EXPLORED, file);
-    field_put(&all, FIELD_FAILURE, shown->found.check == NULL ? "" : shown->found.check);
-    snprintf(message, sizeof(message), "  %s", shown->found.why);
-    field_put_remark(&all, message);
-    explore_write(search->explore, shown->finding->faults, shown->finding->depth, &lines);
-    bytes_raw(&all, lines.at, lines.len);
-    if (all.failed || lines.failed) {
-        cli_error(file, "out of memory");
-    }
-    good =
-        !all.failed && !lines.failed && write_new(search->settings, bytes_span(&all), shown->path);
-    shown->path[good ? strlen(shown->path) : 0] = 0;
-    bytes_drop(&all);
-    bytes_drop(&lines);
-    return good;
+    return shown->group.result == RUN_UNDECIDED ? "" : finding_group_title(&shown->group, title);
 }
 
 static void print_finding(FILE *out, const struct explore_search *search, const struct shown *shown)
 {
     const struct explore_finding *finding = shown->finding;
-    char buffer[PATH_MAX + 64];
+    char buffer[512];
+    char title[FINDING_TITLE_BYTES];
     struct text text;
 
     fprintf(out, "  %s, in %llu %s: ", outcome_words[finding->outcome], ULL(finding->runs),
@@ -286,10 +245,20 @@ static void print_finding(FILE *out, const struct explore_search *search, const 
     if (finding->depth == 0) {
         fprintf(out, "    with the ending alone, without an extra fault\n");
     }
-    cli_story_print(out, &shown->story, CLI_STORY_REST);
-    if (shown->path[0] != 0) {
-        text_init(&text, buffer, sizeof(buffer));
-        cli_shell_word(&text, shown->path);
+    if (title_of(shown, title)[0] != 0) {
+        fprintf(out, "    title: %s\n", title);
+    }
+    cli_story_print(out, &shown->group.story, CLI_STORY_REST);
+}
+
+static void print_file(FILE *out, const struct finding_group *group)
+{
+    char buffer[4 * sizeof(group->file)];
+    struct text word;
+
+    if (group->file[0] != 0) {
+        text_init(&word, buffer, sizeof(buffer));
+        cli_shell_word(&word, group->file);
         fprintf(out, "    again: %s %s\n", cli_again("run"), buffer);
     }
 }
@@ -298,6 +267,7 @@ static void json_finding(struct json *json, const struct explore_search *search,
                          const struct shown *shown)
 {
     const struct explore_finding *finding = shown->finding;
+    char title[FINDING_TITLE_BYTES];
 
     json_put_map(json, NULL);
     json_put_str(json, "outcome", outcome_words[finding->outcome]);
@@ -305,6 +275,7 @@ static void json_finding(struct json *json, const struct explore_search *search,
     json_put_bool(json, "reproduced", shown->reproduced);
     json_put_str(json, "check", shown->found.check == NULL ? "" : shown->found.check);
     json_put_str(json, "why", shown->found.why);
+    json_put_str(json, "title", title_of(shown, title));
     json_put_list(json, "faults");
     for (uint32_t i = 0; i < finding->depth; i++) {
         char buffer[512];
@@ -315,9 +286,9 @@ static void json_finding(struct json *json, const struct explore_search *search,
         json_put_str(json, NULL, buffer);
     }
     json_list_end(json);
-    cli_story_json(json, &shown->story);
-    if (shown->path[0] != 0) {
-        json_put_str(json, "file", shown->path);
+    cli_story_json(json, &shown->group.story);
+    if (shown->group.file[0] != 0) {
+        json_put_str(json, "file", shown->group.file);
     }
     json_map_end(json);
 }
@@ -332,20 +303,25 @@ static bool report_findings(const struct explore_search *search, const struct ex
         struct shown shown = {.finding = &sum->findings[i]};
 
         shown.reproduced =
-            explore_replay(search->explore, shown.finding, &shown.found, &shown.story);
+            explore_replay(search->explore, shown.finding, &shown.found, &shown.group);
+        if (json == NULL) {
+            print_finding(stdout, search, &shown);
+            fflush(stdout); /* shrinking may take minutes */
+        }
         if (search->settings->limits.save != NULL) {
-            good = save(search, &shown) && good;
+            good = explore_save(search, shown.finding, &shown.group) && good;
         }
         if (i == 0) {
-            memcpy(first_saved, shown.path, PATH_MAX);
+            snprintf(first_saved, PATH_MAX, "%s", shown.group.file);
         }
         if (json != NULL) {
             json_finding(json, search, &shown);
         } else {
-            print_finding(stdout, search, &shown);
+            print_file(stdout, &shown.group);
         }
         if (junit_details() != NULL) {
             print_finding(junit_details(), search, &shown);
+            print_file(junit_details(), &shown.group);
         }
     }
     return good;
@@ -443,6 +419,7 @@ static void json_stage(struct json *json, const struct explore_stage *stage, con
     json_put_u64(json, "violated", tally->outcomes[EXPLORE_VIOLATED]);
     json_put_u64(json, "beyond_promise", tally->outcomes[EXPLORE_BEYOND]);
     json_put_u64(json, "undecided", tally->outcomes[EXPLORE_UNDECIDED]);
+    json_put_u64(json, "known", tally->outcomes[EXPLORE_KNOWN]);
     json_put_hex(json, "fingerprint", tally->fingerprint, 16);
     json_put_seconds(json, "wall_seconds", stage->wall_us);
     json_map_end(json);
@@ -482,14 +459,15 @@ static bool report_json(const struct explore_search *search, const struct explor
                         const struct verdict *verdict, bool searched)
 {
     struct json json = json_begin_file(stdout);
+    struct known_findings known;
     bool saved;
 
     json_put_str(&json, "file", search->settings->file);
     json_put_str(&json, "verdict", verdict->word);
     json_put_i64(&json, "exit", verdict->exit_code);
     json_put_str(&json, "why", verdict->why);
-    json_put_bool(&json, "interrupted", search->end == EXPLORE_INTERRUPTED);
-    json_put_bool(&json, "timed_out", search->end == EXPLORE_TIMED_OUT);
+    json_put_bool(&json, "interrupted", search->end == SEARCH_INTERRUPTED);
+    json_put_bool(&json, "timed_out", search->end == SEARCH_TIMED_OUT);
     json_scope(&json, search);
     if (searched) {
         for (uint32_t i = 0; i < search->settings->depth; i++) {
@@ -508,6 +486,8 @@ static bool report_json(const struct explore_search *search, const struct explor
     json_put_list(&json, "findings");
     saved = report_findings(search, sum, &json, (char[PATH_MAX]){0});
     json_list_end(&json);
+    count_known(search, sum, &known);
+    findings_json_known(&json, &known);
     json_end_line(&json);
     return saved;
 }
@@ -518,7 +498,7 @@ static void put_next(const struct explore_search *search, const struct closing *
 {
     const struct explore_settings *settings = search->settings;
     const bool passed = closing->verdict->exit_code == CLI_OK && !closing->interrupted;
-    const bool searches = passed || closing->failed > 0 || search->end != EXPLORE_COMPLETE;
+    const bool searches = passed || closing->failed > 0 || search->end != SEARCH_COMPLETE;
     const uint64_t seed = settings->options.seed + (passed && settings->depth > 1 ? 1 : 0);
 
     text_format(command, "%s ", cli_again(searches ? "explore" : "run"));
@@ -527,7 +507,7 @@ static void put_next(const struct explore_search *search, const struct closing *
         text_format(command, " --seed %llu", ULL(seed));
     }
     if (searches) {
-        text_format(command, "%s%s%s", settings->scope,
+        text_format(command, "%s%s%s%s", settings->scope, settings->limits.known_options,
                     passed || settings->depth > 1 ? " --pairs" : "",
                     closing->failed > 0 ? " --save findings" : "");
     }
@@ -536,12 +516,13 @@ static void put_next(const struct explore_search *search, const struct closing *
 static void print_closing(const struct explore_search *search, const struct explore_tally *sum,
                           const struct verdict *verdict, const char *first_saved)
 {
-    char buffer[CLI_TESTED_BYTES + 2 * PATH_MAX];
+    char buffer[CLI_TESTED_BYTES + SEARCH_KNOWN_OPTIONS_BYTES + 2 * PATH_MAX];
     const struct closing closing = {.verdict = verdict,
                                     .evidence = &sum->evidence,
                                     .worlds = sum->runs,
                                     .failed = sum->outcomes[EXPLORE_VIOLATED],
-                                    .interrupted = search->end == EXPLORE_INTERRUPTED,
+                                    .known = sum->outcomes[EXPLORE_KNOWN],
+                                    .interrupted = search->end == SEARCH_INTERRUPTED,
                                     .next = buffer};
     struct text next;
 
@@ -561,6 +542,7 @@ static bool report_text(const struct explore_search *search, const struct explor
     const struct explore_settings *settings = search->settings;
     const struct verdict unsaved = {.exit_code = CLI_USAGE, .word = "INVALID"};
     char first_saved[PATH_MAX] = "";
+    struct known_findings known;
     uint32_t off = 0;
     bool saved;
 
@@ -577,6 +559,8 @@ static bool report_text(const struct explore_search *search, const struct explor
         }
         fputs(off > 0 ? "\n" : "", stdout);
     }
+    count_known(search, sum, &known);
+    findings_print_known(stdout, &known);
     saved = report_findings(search, sum, NULL, first_saved);
     if (sum->finding_count > 0 && settings->limits.save == NULL) {
         fputs("  --save DIR writes each finding as a scenario file\n", stdout);
@@ -604,6 +588,7 @@ int explore_report(const struct explore_search *search)
     decide(search, &sum, &conclusion);
     verdict = conclusion.verdict;
     saved = (settings->limits.json ? report_json : report_text)(search, &sum, &verdict, searched);
-    junit_case(settings->file, verdict.exit_code, verdict.why, cli_wall_us() - search->start_us);
+    junit_case(settings->file, verdict.exit_code, verdict.why,
+               cli_wall_us() - search->state.start_us);
     return saved ? verdict.exit_code : cli_worse(verdict.exit_code, CLI_USAGE);
 }

@@ -120,13 +120,13 @@ static bool replay_take(void *context, uint64_t task, void *slot, const char *de
 }
 
 /* A file that passes would later confirm any fix. It gets the benefit of the doubt if the search is
- * interrupted, or if its world has ended a worker. */
+ * interrupted, or if its world has ended a worker. A run without a verdict need not fail. */
 static bool replays(const struct finding_group *group)
 {
     struct replay replay = {.group = group, .fails = true};
     const char *why;
 
-    if (!group->died && !stop_asked()) {
+    if (!group->died && group->result != RUN_UNDECIDED && !stop_asked()) {
         (void)workers_run(&(struct workers_plan){.count = 1,
                                                  .jobs = 1,
                                                  .slot_bytes = sizeof(bool),

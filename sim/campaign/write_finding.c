@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "command/files.h"
 #include "sim/campaign/shrink_watch.h"
+#include "sim/finding/fields.h"
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/load/saved.h"
@@ -41,12 +42,16 @@ void finding_put_whole(const struct found_world *world, const struct finding_gro
     const bool is_loss = span_has_prefix(span_text(group->name), FINDING_LOSS);
     const char *name = group->name + (is_loss ? strlen(FINDING_LOSS) : 0);
     char title[FINDING_TITLE_BYTES];
-    const struct cli_whole whole = {.violated = name,
-                                    .message = group->story.what,
-                                    .title = finding_put_title(name, &group->story, title),
-                                    .failed_us = group->story.at_us};
+    struct cli_whole whole = {.violated = name,
+                              .message = group->story.what,
+                              .title = finding_put_title(name, &group->story, title),
+                              .failed_us = group->story.at_us};
 
     ENSURE(world->text.len > 0);
+    if (group->result == RUN_UNDECIDED) { /* it has violated nothing, so it can confirm no fix */
+        field_put_remark(out, "This run had no verdict.");
+        whole.violated = nullptr;
+    }
     cli_whole_put_comments(&origin, &whole, world->text, out);
     bytes_raw(out, world->text.at, world->text.len);
 }

@@ -32,6 +32,7 @@ enum explore_option {
     OPTION_SEED,
     OPTION_SAVE,
     OPTION_FINDINGS,
+    OPTION_KNOWN,
     OPTION_BUDGET,
     OPTION_JOBS,
     OPTION_BRUTE_FORCE,
@@ -59,8 +60,11 @@ static const struct cli_option options_table[] = {
     [OPTION_SEED] = {"seed", 0, "N",
                      "random seed for network and disk behaviour (default: the first seed\n"
                      "of the `fuzz` line, or none)"},
-    [OPTION_SAVE] = SAVE_OPTION("write the first finding of each kind to DIR as a scenario"),
+    [OPTION_SAVE] = SAVE_OPTION("shrink the first finding of each group, and save it in DIR"),
     [OPTION_FINDINGS] = FINDINGS_OPTION("stop once N runs have failed (default: no limit)"),
+    [OPTION_KNOWN] =
+        KNOWN_OPTION("only count the findings whose titles contain a line of FILE, and search\n"
+                     "for others (docs/simulate/searches.md)"),
     [OPTION_BUDGET] = BUDGET_OPTION("time limit, such as 60s or 5m (default: none)"),
     [OPTION_JOBS] = JOBS_OPTION("number of worker processes (default: one per core)"),
     [OPTION_BRUTE_FORCE] = {"brute-force", 0, NULL,
@@ -181,6 +185,7 @@ static bool take_option(struct explore_settings *settings, enum explore_option o
         break;
     case OPTION_SAVE:
     case OPTION_FINDINGS:
+    case OPTION_KNOWN:
     case OPTION_BUDGET:
     case OPTION_JOBS:
     case OPTION_JSON:
@@ -244,6 +249,7 @@ static bool complete_settings(struct explore_settings *settings, const struct sc
     }
     settings->file = scenario->file;
     settings->warned = scenario->problem_count > 0;
+    options->known = &settings->limits.known;
     options->copies = !options->every_point && guests_can_be_copied(scenario->guest);
     if (options->seed == 0) {
         (void)cli_seeds_of(scenario, &options->seed, &last);
@@ -296,7 +302,9 @@ static int print_base(const struct explore *explore, const char *file)
 static int explore_file(const struct explore_settings *settings, const struct scenario *scenario)
 {
     struct explore_search search = {
-        .settings = settings, .guest = scenario->guest, .start_us = cli_wall_us()};
+        .settings = settings,
+        .guest = scenario->guest,
+        .state = search_begin("sim explore", &settings->limits, PROGRESS_ON_TERMINAL)};
     const struct explore_plan *plan;
     int result;
 
@@ -315,7 +323,7 @@ static int explore_file(const struct explore_settings *settings, const struct sc
         for (uint32_t i = 0; i < settings->depth; i++) {
             search.stages[i].units = explore_unit_count(search.explore, i + 1);
         }
-        for (uint32_t i = 0; i < settings->depth && search.end == EXPLORE_COMPLETE; i++) {
+        for (uint32_t i = 0; i < settings->depth && search.end == SEARCH_COMPLETE; i++) {
             explore_jobs_play(&search, i + 1);
         }
         result = explore_report(&search);

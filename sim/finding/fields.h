@@ -9,23 +9,23 @@
 #include "sim/scenario/scenario.h"
 
 /* X(NAME, the words between the # and the value) */
-#define FIELD_MAP(X)                                                                    \
-    X(FOUND_BY, "Found by ")                                                            \
-    X(SHRUNK_FROM, "Shrunk from ")                                                      \
-    X(EXPLORED, "Found by `sim explore` in ")                                           \
-    X(VIOLATES, "Violates ")                                                            \
-    X(FAILURE, "Failure: ") /* instead, by `sim explore`; a message follows below it */ \
-    X(TITLE, "Title: ")                                                                 \
-    X(PREMISES, "A run tests a fix only if it has: ")                                   \
-    X(FAILED_AT, "This is a whole random world, which failed at ")                      \
-    X(DRAFT, "Shrinking has not finished; ")                                            \
-    X(FINGERPRINT, "Fingerprint when it was written: ")                                 \
-    X(PLACES, "Shrinking has renamed the nodes: ")                                      \
-    X(RATE, "Nearby worlds that fail in the same way: ")                                \
-    X(WORLDS, "Nearby worlds that a fix must pass: ")                                   \
-    X(UNUSUAL, "No run has failed without these kinds of faults: ")                     \
-    X(OWN_WORKLOAD, "Nearby worlds keep the options of its workload, ")                 \
-    X(REPORTED, "The reported world is in the file with the ending ")                   \
+#define FIELD_MAP(X)                                                                          \
+    X(FOUND_BY, "Found by ")                                                                  \
+    X(SHRUNK_FROM, "Shrunk from ")                                                            \
+    X(EXPLORED, "Found by `sim explore` in ")                                                 \
+    X(VIOLATES, "Violates ")                                                                  \
+    X(FAILURE, "Failure: ") /* with the previous one, up to release 0.9; a message follows */ \
+    X(TITLE, "Title: ")                                                                       \
+    X(PREMISES, "A run tests a fix only if it has: ")                                         \
+    X(FAILED_AT, "This is a whole random world, which failed at ")                            \
+    X(DRAFT, "Shrinking has not finished; ")                                                  \
+    X(FINGERPRINT, "Fingerprint when it was written: ")                                       \
+    X(PLACES, "Shrinking has renamed the nodes: ")                                            \
+    X(RATE, "Nearby worlds that fail in the same way: ")                                      \
+    X(WORLDS, "Nearby worlds that a fix must pass: ")                                         \
+    X(UNUSUAL, "No run has failed without these kinds of faults: ")                           \
+    X(OWN_WORKLOAD, "Nearby worlds keep the options of its workload, ")                       \
+    X(REPORTED, "The reported world is in the file with the ending ")                         \
     X(NEEDS, "The replay needs: ")
 enum field {
 #define X(name, words) FIELD_##name,

@@ -95,9 +95,9 @@ def test_a_planted_bug_is_found_replayed_and_shrunk():
         for finding in result["findings"]:
             code, output = sim("run", finding["file"])
             assert finding["reproduced"] and code == 1 and "VIOLATED " + finding["check"] in output, (finding, output)
-            code, output = sim("shrink", finding["file"], "-o", "small.scn")
-            assert code == 0 and len(statements("small.scn")) < len(statements(finding["file"])) / 2, output
-            assert "VIOLATED " + finding["check"] in sim("run", "small.scn")[1]
+            whole = finding["file"].removesuffix(".scn") + ".reported"
+            assert len(statements(finding["file"])) < len(statements(whole)) / 2, statements(finding["file"])
+            assert "VIOLATED " + finding["check"] in sim("run", whole)[1]
 
 
 def test_saving_replaces_no_file_and_leaves_no_partial_one():
@@ -109,14 +109,14 @@ def test_saving_replaces_no_file_and_leaves_no_partial_one():
         resource.setrlimit(resource.RLIMIT_FSIZE, (200, 200))
 
     first = save("found")
-    assert save("found") == first and len(os.listdir("found")) == 1
+    assert save("found") == first and sorted(os.listdir("found")) == ["a-explored-1.reported", "a-explored-1.scn"]
     write(first, "mine\n")
     assert sim("run", save("found"))[0] == 1 and statements(first) == ["mine\n"]
     done = subprocess.run([PROGRAM, "sim", "explore", "a.scn", "--for", "1ms", "--save", "full"], check=False, capture_output=True,
                           text=True, preexec_fn=limit)
     assert done.returncode == 2 and "VIOLATED" in done.stdout and os.listdir("full") == [], done
     os.rename("a.scn", "a" * 250 + ".scn")
-    assert sim("explore", "a" * 250 + ".scn", "--for", "1ms", "--save", "long")[0] == 1 and len(os.listdir("long")) == 1
+    assert sim("explore", "a" * 250 + ".scn", "--for", "1ms", "--save", "long")[0] == 1 and len(os.listdir("long")) == 2
 
 
 def test_a_single_fault_that_fails_only_when_it_is_repeated_is_no_pass():
@@ -165,6 +165,16 @@ def test_an_invariant_that_cannot_be_judged_is_neither_a_pass_nor_a_finding():
     expect(explore(steady, *words, "5s"), "VIOLATED", 1)
 
 
+def test_known_findings_are_counted_but_alone_are_no_pass():
+    write("known.txt", "atomic\n")
+    words = ("--known", "known.txt", "--for", "1ms", "--faults", "crash")
+    result = explore(PAYMENT % "forget=vote", *words, "--pairs", "--gap", "0s")
+    expect(result, "holds", 0, "apart from the known")
+    assert result["known"][0]["count"] == result["singles"]["known"] + result["pairs"]["known"] > 0, result
+    write("known.txt", "all are up\n")
+    expect(explore(PAYMENT % "" + "always expect all are up\n", *words, "--window", "100ms..101ms"), "NOTHING-TESTED", 3, "known finding")
+
+
 def test_the_result_does_not_depend_on_the_jobs():
     for words in (("--pairs", "--gap", "1ms", "--faults", "power,cut", "--for", "1ms"), ("--findings", "3"), ("--seed", "7")):
         one, three = (explore(PAYMENT % "forget=vote", *words, "--jobs", jobs) for jobs in ("1", "3"))
@@ -180,9 +190,8 @@ def test_a_guest_program_that_does_not_recover():
     expect(result, "VIOLATED", 1)
     finding = result["findings"][0]
     assert "n2 is done" in finding["why"] and sim("run", "--guest", GUEST, finding["file"])[0] == 1, result
-    assert sim("shrink", "--guest", GUEST, finding["file"], "-o", "small.scn")[0] == 0
-    write("fixed.scn", "".join(statements("small.scn")).replace(" once", ""))
-    assert sim("run", "--guest", GUEST, "fixed.scn")[0] == 0, statements("small.scn")
+    write("fixed.scn", "".join(statements(finding["file"])).replace(" once", ""))
+    assert sim("run", "--guest", GUEST, "fixed.scn")[0] == 0, statements(finding["file"])
 
 
 def test_what_proves_too_little_is_no_pass():

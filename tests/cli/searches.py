@@ -180,8 +180,7 @@ BEHAVIOURS = (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_co
 GAPS = {
     fuzz: (),
     guided: (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_counted, only_a_complete_fix_is_confirmed),
-    explore: (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_counted, a_finding_is_shrunk_and_replays,
-              only_a_complete_fix_is_confirmed),
+    explore: (),
     seeds: (),
 }
 

@@ -14,7 +14,8 @@
 #ifndef SIM_SEARCH_EXPLORE_EXPLORE_H
 #define SIM_SEARCH_EXPLORE_EXPLORE_H
 
-#include "sim/runner/runner.h"
+#include "sim/finding/groups.h"
+#include "sim/finding/known.h"
 
 #define EXPLORE_DEPTH_MAX     2u
 #define EXPLORE_DURATIONS_MAX 4u
@@ -54,6 +55,7 @@ struct explore_options {
     bool pairs;                 /* runs with two extra faults will follow */
     bool every_point;           /* also run the points that are equivalent to another one */
     bool copies;                /* the memory of the guest can be copied */
+    const struct known_findings *known; /* may be NULL */
 };
 
 /* An event of a run, as a line of a scenario can name it. */
@@ -78,16 +80,17 @@ struct explore_fault {
 /* In ascending order of severity. */
 enum explore_outcome {
     EXPLORE_PASSED,
+    EXPLORE_KNOWN,     /* it failed, with a title that --known lists */
     EXPLORE_UNDECIDED, /* the run has no verdict */
     EXPLORE_BEYOND,    /* it failed, but the file's own faults may exceed what is promised */
     EXPLORE_VIOLATED,
     EXPLORE_OUTCOMES
 };
 
-/* The first of all runs that failed in the same way. */
+/* The first of all runs that failed with the same title. */
 struct explore_finding {
     enum explore_outcome outcome;
-    uint64_t key; /* a hash of the way in which it failed */
+    uint64_t key; /* a hash of the outcome and the title */
     uint64_t runs;
     uint32_t depth; /* the number of extra faults */
     struct explore_fault faults[EXPLORE_DEPTH_MAX];
@@ -105,7 +108,8 @@ struct explore_tally {
     uint64_t failed_first; /* first faults that got no second one, because they did not pass */
     uint64_t checks_on;    /* bit i: guest->checks[i] was on in at least one run */
     uint64_t outcomes[EXPLORE_OUTCOMES];
-    uint64_t fingerprint; /* the sum over all runs */
+    uint64_t known[KNOWN_MAX]; /* the runs of each entry */
+    uint64_t fingerprint;      /* the sum over all runs */
     bool out_of_memory;
     uint32_t finding_count;
     struct explore_finding findings[EXPLORE_FINDINGS_MAX];
@@ -115,7 +119,8 @@ struct explore_tally {
 /* Add `more`, which comes later in the order of units. */
 void explore_tally_join(struct explore_tally *sum, const struct explore_tally *more);
 /* The run in progress has ended its process: make that a finding. */
-void explore_tally_died(struct explore_tally *tally, const char *death);
+void explore_tally_died(struct explore_tally *tally, const struct known_findings *known,
+                        const char *death);
 
 enum explore_state {
     EXPLORE_READY,
@@ -158,8 +163,8 @@ void explore_write(const struct explore *explore, const struct explore_fault *fa
 void explore_describe(const struct explore *explore, const struct explore_fault *fault,
                       struct text *text);
 /* Run a finding again from its text, and describe its failure. Returns false if it now ends in
- * another way. */
+ * another way; it then has no verdict. */
 bool explore_replay(struct explore *explore, const struct explore_finding *finding,
-                    struct run_found *found, struct run_story *story);
+                    struct run_found *found, struct finding_group *group);
 
 #endif

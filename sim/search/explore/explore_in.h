@@ -85,8 +85,11 @@ void explore_points_drop(struct explore *explore, struct explore_points *points)
 struct explore_result {
     enum explore_outcome outcome;
     uint64_t key;
-    bool by_check;   /* a check or an assertion has failed, not a line */
-    bool by_promise; /* a line above the ending has failed; see explore_is_promise */
+    uint32_t known;                /* the index of its entry, if the outcome is EXPLORE_KNOWN */
+    enum run_result failure;       /* unless it has passed, or has no verdict */
+    char name[FINDING_NAME_BYTES]; /* the same */
+    bool by_check;                 /* a check or an assertion has failed, not a line */
+    bool by_promise;               /* a line above the ending has failed; see explore_is_promise */
     uint64_t ending_us;
     struct run_found found;
     struct run_story story;

@@ -47,22 +47,32 @@ void explore_tally_join(struct explore_tally *sum, const struct explore_tally *m
     for (uint32_t i = 0; i < EXPLORE_OUTCOMES; i++) {
         sum->outcomes[i] += more->outcomes[i];
     }
+    for (uint32_t i = 0; i < KNOWN_MAX; i++) {
+        sum->known[i] += more->known[i];
+    }
     for (uint32_t i = 0; i < more->finding_count; i++) {
         keep_finding(sum, &more->findings[i]);
     }
 }
 
-void explore_tally_died(struct explore_tally *tally, const char *death)
+void explore_tally_died(struct explore_tally *tally, const struct known_findings *known,
+                        const char *death)
 {
+    const uint32_t entry = known_find_death(known, death);
     struct explore_finding *finding = &tally->running;
     struct text text;
 
+    tally->runs++;
+    if (entry < known->count) {
+        tally->outcomes[EXPLORE_KNOWN]++;
+        tally->known[entry]++;
+        return;
+    }
     finding->outcome = EXPLORE_VIOLATED;
     finding->key = hash_bytes(span_text(death), EXPLORE_VIOLATED);
     finding->runs = 1;
     text_init(&text, finding->death, sizeof(finding->death));
     text_str(&text, death);
-    tally->runs++;
     tally->outcomes[EXPLORE_VIOLATED]++;
     keep_finding(tally, finding);
 }
@@ -127,6 +137,36 @@ static bool breaks_promise(const struct trial *trial, const struct run_found *fo
            explore_is_promise(trial->scenario, &trial->scenario->lines[found->line - 1]);
 }
 
+/* The file's own faults may exceed what the protocol promises to survive, but they never excuse a
+ * failed assertion. */
+static bool is_beyond_promise(const struct trial *trial)
+{
+    return trial->report.lost ||
+           (trial->explore->plan.loss_line != 0 && trial->report.result != RUN_DEFECT);
+}
+
+static void judge_failure(const struct trial *trial, struct explore_result *result)
+{
+    const struct known_findings *known = trial->explore->options.known;
+    const struct run_report *report = &trial->report;
+    char title[FINDING_TITLE_BYTES];
+    struct text name;
+
+    ENSURE(run_is_failure(report->result));
+    text_init(&name, result->name, sizeof(result->name));
+    finding_put_name(trial->scenario, report, &name);
+    result->story = report->story == NULL ? result->story : *report->story;
+    result->failure = report->result;
+    result->by_promise = breaks_promise(trial, &result->found);
+    result->outcome = is_beyond_promise(trial) ? EXPLORE_BEYOND : EXPLORE_VIOLATED;
+    if (known != NULL) {
+        result->known = known_find_run(known, trial->scenario, report);
+        result->outcome = result->known < known->count ? EXPLORE_KNOWN : result->outcome;
+    }
+    finding_put_title(result->name, &result->story, title);
+    result->key = hash_bytes(span_text(title), result->outcome);
+}
+
 static void judge(const struct trial *trial, struct explore_result *result)
 {
     const struct run_report *report = &trial->report;
@@ -142,20 +182,14 @@ static void judge(const struct trial *trial, struct explore_result *result)
         }
         return;
     }
-    text_init(&name, buffer, sizeof(buffer));
-    finding_put_name(trial->scenario, report, &name);
     if (report->result == RUN_UNDECIDED || report->result == RUN_INVALID ||
         report->defect[0] != 0 || !run_get_found(report, &result->found)) {
+        text_init(&name, buffer, sizeof(buffer));
+        finding_put_name(trial->scenario, report, &name);
         leave_undecided(result, buffer);
         return;
     }
-    result->outcome =
-        report->lost || (trial->explore->plan.loss_line != 0 && report->result != RUN_DEFECT)
-            ? EXPLORE_BEYOND
-            : EXPLORE_VIOLATED;
-    result->by_promise = breaks_promise(trial, &result->found);
-    result->key = hash_bytes(span_text(buffer), result->outcome);
-    result->story = report->story == NULL ? result->story : *report->story;
+    judge_failure(trial, result);
 }
 
 static void add_run(const struct trial *trial, const struct explore_result *result,
@@ -170,7 +204,9 @@ static void add_run(const struct trial *trial, const struct explore_result *resu
     tally->fingerprint += trial->report.fingerprint;
     tally->unfinished += trial->report.ending.forced ? 1 : 0;
     tally->checks_on |= trial->run == NULL ? 0 : ~run_checks_off(trial->run);
-    if (result->outcome != EXPLORE_PASSED) {
+    if (result->outcome == EXPLORE_KNOWN) {
+        tally->known[result->known]++;
+    } else if (result->outcome != EXPLORE_PASSED) {
         memcpy(finding.faults, trial->faults, sizeof(finding.faults));
         keep_finding(tally, &finding);
     }
@@ -257,24 +293,37 @@ void explore_run(struct explore *explore, const struct explore_fault *faults, ui
     }
 }
 
+static void set_text(char *buffer, size_t size, const char *words)
+{
+    struct text text;
+
+    text_init(&text, buffer, size);
+    text_str(&text, words);
+}
+
 bool explore_replay(struct explore *explore, const struct explore_finding *finding,
-                    struct run_found *found, struct run_story *story)
+                    struct run_found *found, struct finding_group *group)
 {
     struct explore_tally tally = {0};
     struct explore_result result;
+    bool repeats;
 
+    *group = (struct finding_group){.count = finding->runs};
     if (finding->death[0] != 0) { /* it would end this process, too */
-        struct text why;
-
         *found = (struct run_found){.check = SIM_CHECK_CRASH, .process = SIM_NONE};
-        text_init(&why, found->why, sizeof(found->why));
-        text_str(&why, finding->death);
+        set_text(found->why, sizeof(found->why), finding->death);
+        set_text(group->name, sizeof(group->name), finding->death);
+        group->result = RUN_DEFECT;
+        group->died = true;
         return true;
     }
     explore_run(explore, finding->faults, finding->depth, &tally, &result);
+    repeats = result.outcome == finding->outcome && result.key == finding->key;
     *found = result.found;
-    *story = result.story;
-    return result.outcome == finding->outcome && result.key == finding->key;
+    group->story = result.story;
+    group->result = repeats && result.outcome != EXPLORE_UNDECIDED ? result.failure : RUN_UNDECIDED;
+    memcpy(group->name, result.name, sizeof(group->name));
+    return repeats;
 }
 
 /* ---- batches: runs that are equal up to the instant of their last fault ---- */
@@ -386,7 +435,7 @@ static void play_pairs(struct explore *explore, const struct explore_fault *firs
     explore_run(explore, first, 1, &alone, &result);
     tally->out_of_memory = tally->out_of_memory || alone.out_of_memory;
     if (result.outcome != EXPLORE_PASSED) {
-        tally->failed_first++;
+        tally->failed_first += result.outcome == EXPLORE_KNOWN ? 0 : 1;
         return;
     }
     explore_list(explore, first,
