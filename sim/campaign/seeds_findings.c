@@ -115,7 +115,7 @@ static void print_saved(FILE *out, const struct finding_group *group)
     if (out == nullptr || group->file[0] == 0) {
         return;
     }
-    if (!group->rough) {
+    if (group->shrunk != nullptr) {
         cli_shrunk_print(out, group->file);
     }
     findings_print_file(out, group);
