@@ -2,6 +2,7 @@
  * seeds, and saves the first finding of each kind. */
 #include "sim/campaign/random_search.h"
 
+#include "base/ensure.h"
 #include "base/mem.h"
 #include "base/strings.h"
 #include "command/json.h"
@@ -14,6 +15,7 @@
 #include "sim/report/story.h"
 #include "sim/search/loop.h"
 #include "sim/search/stop.h"
+#include "sim/search/workers.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -40,6 +42,12 @@ struct slot {
 
 /* ---- in a worker ---- */
 
+/* The line of each world has its `needs`. All other reports have those of only a few findings. */
+static bool prints_each_world(const struct campaign_settings *settings)
+{
+    return settings->limits.json && !settings->quiet;
+}
+
 static bool play(void *context, uint64_t task, void *buffer)
 {
     struct campaign *campaign = context;
@@ -55,8 +63,15 @@ static bool play(void *context, uint64_t task, void *buffer)
             : !campaign_play(&ask, &campaign->text, outcome, slot->probes, NULL)) {
         return false;
     }
+    if (settings->plain) {
+        return true;
+    }
+    if (!prints_each_world(settings) || outcome->lost) {
+        outcome->awaits_needs = outcome->lost || campaign_is_finding(outcome);
+        return true;
+    }
     ask = campaign_only(&ask, outcome->only);
-    return !campaign_is_finding(outcome) || settings->plain ||
+    return !campaign_is_finding(outcome) ||
            campaign_find_known(&settings->limits.known, outcome) < settings->limits.known.count ||
            campaign_needs(&ask, &campaign->text, outcome, campaign->search.deadline_us) ||
            stop_asked();
@@ -87,27 +102,59 @@ static void put_progress(const void *self, struct text *line)
                 report->groups.count);
 }
 
-/* ---- findings ---- */
+/* ---- the faults that a finding needs ---- */
 
-/* The faults that a world needs for an expected loss. Computed once for
- * each kind of finding. */
-static kind_set needs_of(const struct campaign *campaign, const struct campaign_outcome *outcome)
+struct analysis {
+    struct campaign *campaign;
+    struct finding_group *kind;
+};
+
+static bool analysis_work(void *context, uint64_t, void *slot)
 {
-    const struct campaign_settings *settings = campaign->settings;
-    struct world_options ask = settings->ask;
-    struct campaign_outcome copy = *outcome;
-    struct mem_heap heap;
-    struct bytes text;
+    const struct analysis *analysis = context;
+    struct campaign *campaign = analysis->campaign;
+    const struct finding_group *kind = analysis->kind;
+    struct world_options ask = campaign_only(&campaign->settings->ask, kind->only);
+    struct campaign_outcome outcome = {.needs = CAMPAIGN_NEEDS_UNKNOWN, .story = kind->story};
 
-    if (outcome->lost && !settings->plain) {
-        mem_heap_init(&heap, UINT64_MAX);
-        bytes_init(&text, &heap.mem);
-        ask.seed = outcome->seed;
-        (void)campaign_needs(&ask, &text, &copy, campaign->search.deadline_us);
-        bytes_drop(&text);
-    }
-    return copy.needs;
+    ask.seed = kind->first_seed;
+    memcpy(outcome.name, kind->name, sizeof(outcome.name));
+    (void)campaign_needs(&ask, &campaign->text, &outcome, campaign->search.deadline_us);
+    *(kind_set *)slot = outcome.needs;
+    return true;
 }
+
+static bool analysis_take(void *context, uint64_t, void *slot, const char *death)
+{
+    if (death == nullptr) {
+        ((struct analysis *)context)->kind->needs = *(const kind_set *)slot;
+    }
+    return true;
+}
+
+/* This takes about twenty runs, so it follows the report of the finding. They are other worlds,
+ * which may end their process. */
+static void analyse(struct campaign *campaign, struct finding_group *kind)
+{
+    struct analysis analysis = {.campaign = campaign, .kind = kind};
+    const char *why;
+
+    if (!kind->awaits_needs) {
+        return;
+    }
+    ENSURE(kind->needs == CAMPAIGN_NEEDS_UNKNOWN);
+    kind->awaits_needs = false;
+    (void)workers_run(&(struct workers_plan){.count = 1,
+                                             .jobs = 1,
+                                             .slot_bytes = sizeof(kind_set),
+                                             .cpu_s = CAMPAIGN_WORLD_CPU_S,
+                                             .context = &analysis,
+                                             .work = analysis_work,
+                                             .take = analysis_take},
+                      &why);
+}
+
+/* ---- findings ---- */
 
 static void save_kind(struct campaign *campaign, struct finding_group *kind, bool shrinks)
 {
@@ -128,59 +175,109 @@ static void save_kind(struct campaign *campaign, struct finding_group *kind, boo
     }
 }
 
-/* Print and save the first finding of a kind. Its story may wait for the shrunk world, and so
- * may a title with a guessed cause. */
+/* Shrinking may remove a guessed cause, so such a title has to wait. */
+static void print_before_shrinking(struct finding_group *kind)
+{
+    if (finding_is_guessed(kind->story.cause)) {
+        printf("seed %llu has a finding, whose title follows after shrinking\n",
+               (unsigned long long)kind->first_seed);
+    } else {
+        findings_print_title(stdout, kind);
+    }
+    if (kind->story.what[0] != 0) {
+        printf("  before shrinking, at %llu.%06llu: %s\n",
+               (unsigned long long)(kind->story.at_us / 1000000),
+               (unsigned long long)(kind->story.at_us % 1000000), kind->story.what);
+        cli_story_print(stdout, kind->slow ? &kind->story : NULL,
+                        CLI_STORY_FAULTS | CLI_STORY_REST);
+    }
+    fflush(stdout);
+}
+
+static void save_first(struct campaign *campaign, struct finding_group *kind)
+{
+    save_kind(campaign, kind, !kind->died);
+    campaign_report_regroup(&campaign->report, kind);
+    /* An expected loss does not fail the search, so the missing file must. */
+    if (kind->file[0] == 0 && kind->result == RUN_GOOD) {
+        campaign->error = CLI_USAGE;
+    }
+}
+
+/* The story is that of the world as it was found. */
+static void tell_whole(struct campaign *campaign, struct finding_group *kind, bool saves)
+{
+    if (kind->told) {
+        findings_print_title(stdout, kind);
+        campaign_kind_print_failure(stdout, kind);
+        fflush(stdout);
+    }
+    analyse(campaign, kind);
+    if (kind->told) {
+        campaign_kind_print_needs(stdout, &campaign->report, kind);
+        fflush(stdout);
+    }
+    if (saves) {
+        save_first(campaign, kind);
+    }
+}
+
+/* The story is that of the shrunk world, whose lines show what it needs. */
+static void tell_shrunk(struct campaign *campaign, struct finding_group *kind)
+{
+    if (kind->told) {
+        print_before_shrinking(kind);
+    }
+    if (campaign->settings->limits.json) {
+        analyse(campaign, kind);
+    }
+    save_first(campaign, kind);
+    if (kind->told) {
+        findings_print_title(stdout, kind);
+    }
+    if (kind->shrunk == NULL) {
+        analyse(campaign, kind);
+    } else if (kind->told && kind->file[0] != 0) {
+        cli_shrunk_print(stdout, kind->file);
+    }
+    if (kind->told) {
+        campaign_kind_print_story(stdout, &campaign->report, kind);
+    }
+}
+
+/* Print and save the first finding of a kind. */
 static void tell_kind(struct campaign *campaign, struct finding_group *kind)
 {
     const struct campaign_settings *settings = campaign->settings;
     const bool saves = settings->limits.save != NULL && kind->result != RUN_UNDECIDED;
-    const bool waits = saves && finding_tells_shrunk(&settings->ask.traits, kind);
 
     kind->told = !settings->limits.json && !settings->quiet;
     progress_clear(&campaign->search.progress);
-    if (kind->told && !(waits && finding_is_guessed(kind->story.cause))) {
-        findings_print_title(stdout, kind);
-        if (!waits) {
-            campaign_kind_print_story(stdout, &campaign->report, kind);
-        } else if (kind->story.what[0] != 0) {
-            printf("  before shrinking, at %llu.%06llu: %s\n",
-                   (unsigned long long)(kind->story.at_us / 1000000),
-                   (unsigned long long)(kind->story.at_us % 1000000), kind->story.what);
-            cli_story_print(stdout, kind->slow ? &kind->story : NULL,
-                            CLI_STORY_FAULTS | CLI_STORY_REST);
-        }
-        fflush(stdout);
-    }
-    if (saves) {
-        save_kind(campaign, kind, !kind->died);
-        if (kind->told && kind->shrunk != NULL && kind->file[0] != 0) {
-            findings_print_title(stdout, kind);
-            cli_shrunk_print(stdout, kind->file);
-        }
-        campaign_report_regroup(&campaign->report, kind);
-        campaign->error =
-            kind->file[0] == 0 && kind->result == RUN_GOOD ? CLI_USAGE : campaign->error;
+    if (saves && finding_tells_shrunk(&settings->ask.traits, kind)) {
+        tell_shrunk(campaign, kind);
+    } else {
+        tell_whole(campaign, kind, saves);
     }
     if (kind->told) {
-        findings_print_title(stdout, kind);
-        if (waits) {
-            campaign_kind_print_story(stdout, &campaign->report, kind);
-        }
         campaign_kind_print_replay(stdout, &campaign->report, kind);
         fflush(stdout);
     }
 }
 
-static void save_others(struct campaign *campaign)
+/* Which further findings of a group differ most is known only at the end. */
+static void finish_others(struct campaign *campaign)
 {
     const struct campaign_report *report = &campaign->report;
 
-    for (uint32_t i = 0; campaign->settings->limits.save != NULL && i < report->groups.count; i++) {
+    for (uint32_t i = 0; i < report->groups.count; i++) {
         struct finding_group *others[OTHERS_SHOWN];
 
         for (uint32_t left = others_choose(report->others, &report->groups.at[i], others);
              left-- > 0;) {
-            save_kind(campaign, others[left], false);
+            analyse(campaign, others[left]);
+            if (campaign->settings->limits.save != NULL) {
+                save_kind(campaign, others[left], false);
+            }
         }
     }
 }
@@ -201,7 +298,6 @@ static void finding(struct campaign *campaign, const struct campaign_outcome *ou
         }
         return;
     }
-    kind->needs = needs_of(campaign, outcome);
     kind->view = settings->view;
     kind->died = outcome->died;
     kind->slow = outcome->cpu_us >= SLOW_WORLD_US;
@@ -342,7 +438,7 @@ static void run_worlds(struct campaign *campaign)
     if (campaign->last != NULL) {
         tell_kind(campaign, campaign->last);
     }
-    save_others(campaign);
+    finish_others(campaign);
     report->broken = end == SEARCH_BROKEN;
     report->interrupted = end == SEARCH_INTERRUPTED;
     /* Without a last seed, the time limit is the planned end. */

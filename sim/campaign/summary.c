@@ -97,15 +97,26 @@ static void put_timeline(const struct campaign_report *report, const struct find
     }
 }
 
-void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
+static const struct run_story *story_of(const struct finding_group *kind)
+{
+    return kind->shrunk != NULL ? kind->shrunk : &kind->story;
+}
+
+void campaign_kind_print_failure(FILE *out, const struct finding_group *kind)
+{
+    if (kind->result != RUN_GOOD) {
+        cli_story_print(out, story_of(kind), CLI_STORY_ALL | CLI_STORY_NO_GUESS);
+    }
+}
+
+void campaign_kind_print_needs(FILE *out, const struct campaign_report *report,
                                const struct finding_group *kind)
 {
     const bool tested =
         kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided && kind->shrunk == NULL;
 
-    if (kind->result != RUN_GOOD) {
-        cli_story_print(out, kind->shrunk != NULL ? kind->shrunk : &kind->story,
-                        CLI_STORY_ALL | (tested || kind->unusual != 0 ? CLI_STORY_NO_GUESS : 0));
+    if (kind->result != RUN_GOOD && !tested && kind->unusual == 0) {
+        cli_story_print_guess(out, story_of(kind));
     }
     for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
         if ((kind->unusual >> i & 1) != 0) {
@@ -118,6 +129,13 @@ void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
         fputc('\n', out);
         campaign_needs_explain(out, kind->needs);
     }
+}
+
+void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
+                               const struct finding_group *kind)
+{
+    campaign_kind_print_failure(out, kind);
+    campaign_kind_print_needs(out, report, kind);
 }
 
 void campaign_kind_print_replay(FILE *out, const struct campaign_report *report,
@@ -160,6 +178,7 @@ struct finding_group *campaign_report_finding(struct campaign_report *report,
                                 .first_seed = outcome->seed,
                                 .result = outcome->lost ? RUN_GOOD : outcome->result,
                                 .needs = outcome->needs,
+                                .awaits_needs = outcome->awaits_needs,
                                 .only = outcome->only,
                                 .story = outcome->story};
 

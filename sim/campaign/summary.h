@@ -67,7 +67,11 @@ void campaign_name_json(struct json *json, const char *name, bool lost);
 /* The options `world`, with --only if it is needed. `buffer` has CAMPAIGN_AGAIN_BYTES. */
 void campaign_options_again(const char *world, uint32_t only, char *buffer);
 
-/* Print the story of the first world of a kind. */
+/* Print the story of the first world of a kind, and then the faults that it needs. */
+void campaign_kind_print_failure(FILE *out, const struct finding_group *kind);
+void campaign_kind_print_needs(FILE *out, const struct campaign_report *report,
+                               const struct finding_group *kind);
+/* Both at once. */
 void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
                                const struct finding_group *kind);
 /* Print its saved file, and the command that shows its timeline. */

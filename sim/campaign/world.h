@@ -45,13 +45,14 @@ struct campaign_outcome {
     uint64_t cpu_us; /* CPU time, so that a busy machine does not matter */
     uint64_t cost;   /* an estimate of cpu_us that depends only on the run; above 0 */
     uint64_t fingerprint;
-    uint32_t result; /* enum run_result */
-    kind_set needs;  /* kinds of faults that are each necessary for the failure */
-    bool lost;       /* an expected loss: more servers are faulty than the protocol tolerates */
-    bool at_end;     /* a `within` line, a `finally` line or --check has failed */
-    bool died;       /* it has ended its worker process, so nothing else is known */
-    bool invalid;    /* the user's template or options are wrong: `note` says why */
-    uint64_t seen;   /* the `sometimes` lines that came true, as bits chosen by their words */
+    uint32_t result;   /* enum run_result */
+    kind_set needs;    /* kinds of faults that are each necessary for the failure */
+    bool awaits_needs; /* `needs` is to be determined after the finding has been printed */
+    bool lost;         /* an expected loss: more servers are faulty than the protocol tolerates */
+    bool at_end;       /* a `within` line, a `finally` line or --check has failed */
+    bool died;         /* it has ended its worker process, so nothing else is known */
+    bool invalid;      /* the user's template or options are wrong: `note` says why */
+    uint64_t seen;     /* the `sometimes` lines that came true, as bits chosen by their words */
     uint32_t unseen_bit;
     char unseen[FINDING_NAME_BYTES]; /* the first one that did not, or "" */
     char name[FINDING_NAME_BYTES];

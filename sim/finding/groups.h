@@ -14,6 +14,7 @@ struct finding_group {
     uint64_t count, first_seed;
     uint32_t result;          /* enum run_result; RUN_GOOD for an expected loss */
     kind_set needs;           /* of the first one: see struct campaign_outcome */
+    bool awaits_needs;        /* the same */
     uint32_t only;            /* the same; KINDS_MAX stands for all behaviours */
     char file[512];           /* "" when it was not saved */
     bool rough;               /* shrinking was stopped early */

@@ -232,6 +232,15 @@ void cli_story_print_need(FILE *out, const char *kind)
     }
 }
 
+void cli_story_print_guess(FILE *out, const struct run_story *story)
+{
+    for (uint32_t i = 0; run_unusual_faults[i].kind != NULL; i++) {
+        if ((story->unusual >> i & 1) != 0) {
+            print_unusual(out, "may need", &run_unusual_faults[i]);
+        }
+    }
+}
+
 void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
 {
     if (story == NULL || story->what[0] == 0) {
@@ -287,11 +296,8 @@ void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts)
     if (story->advice[0] != 0) {
         fprintf(out, "  note: %s\n", story->advice);
     }
-    for (uint32_t i = 0; (parts & CLI_STORY_NO_GUESS) == 0 && run_unusual_faults[i].kind != NULL;
-         i++) {
-        if ((story->unusual >> i & 1) != 0) {
-            print_unusual(out, "may need", &run_unusual_faults[i]);
-        }
+    if ((parts & CLI_STORY_NO_GUESS) == 0) {
+        cli_story_print_guess(out, story);
     }
 }
 

@@ -17,6 +17,8 @@ enum cli_story_part {
 /* These two do nothing if `story` is NULL or empty. */
 void cli_story_print(FILE *out, const struct run_story *story, uint32_t parts);
 void cli_story_json(struct json *json, const struct run_story *story); /* the member "story" */
+/* The lines that CLI_STORY_NO_GUESS leaves out. */
+void cli_story_print_guess(FILE *out, const struct run_story *story);
 /* The finding needs this kind of fault. Say so if many systems exclude it. */
 void cli_story_print_need(FILE *out, const char *kind);
 void cli_story_read(const struct json_value *object, struct run_story *story);

@@ -46,6 +46,15 @@ for line in map(json.loads, sys.stdin):
     'killer.scn': 'cluster g nodes=2\nat 1s\n',
     'killer-random.scn': 'cluster g nodes=2\nrun 2s\nfuzz seeds=1..9 crash=1 down=1ms..9ms quiet=1s\n',
 }
+WITNESS = '''import json, sys
+print(json.dumps({"version": 1, "guest": "g", "processes": "n", "checks": {"kept": "nothing is lost"},
+                  "worlds": ["cluster g nodes=2"]}), flush=True)
+for line in map(json.loads, sys.stdin):
+    if "world" in line:
+        with open("witnessed", "a") as witnessed, open("out") as out:
+            print("violates kept" in out.read(), file=witnessed)
+    print(json.dumps({"fail": "kept", "why": "it is lost"} if line.get("saw") == "crash" else {}), flush=True)
+'''
 
 
 @dataclass(frozen=True)
@@ -173,6 +182,17 @@ def only_known_findings_are_no_pass(search):
     check('every seed has ended at a known' in sim(f'{search(FORGETS)} --known known.txt', 3), "another reason is given")
 
 
+def a_finding_is_printed_before_its_analysis(_):
+    """The guest notes, for each world that starts, whether the finding has been printed."""
+    Path('witness.py').write_text(WITNESS)
+    guest = shlex.quote(f'{sys.executable} -S witness.py')
+    with open('out', 'w') as out:
+        subprocess.run([PROGRAM, 'sim', *shlex.split(f'fuzz --guest {guest} --profile crash --seeds 1..19 --findings 1 -j1')],
+                       check=False, stdout=out)
+    check('  needs: ' in Path('out').read_text(), Path('out').read_text())
+    check('True' in Path('witnessed').read_text(), 'all runs have preceded the finding')
+
+
 BEHAVIOURS = (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_counted, a_finding_is_shrunk_and_replays,
               only_a_complete_fix_is_confirmed, ctrl_c_leaves_a_summary,
               the_death_of_a_worker_is_a_finding, the_jobs_do_not_change_the_findings, json_names_the_saved_file)
@@ -207,4 +227,6 @@ for row in GAPS:
 # The other searches have such tests of their own.
 run_cell(the_time_limit_ends_it, seeds)
 run_cell(only_known_findings_are_no_pass, seeds)
+# Only this search analyses what a finding needs.
+run_cell(a_finding_is_printed_before_its_analysis, fuzz)
 finish()
