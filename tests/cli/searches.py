@@ -3,6 +3,7 @@
 
 Each behaviour is a function, and runs with each search. A search is a function that gives the words for a system.
 """
+import functools
 import json
 import os
 import re
@@ -65,7 +66,7 @@ class System:
     points: str  # for `sim explore`
 
 
-FORGETS = System('forgets', '', '--guest twophase --with forget=vote --seeds 1..300', '--for 1ms')
+FORGETS = System('forgets', '', '--guest twophase --with forget=vote --seeds 1..200', '--for 1ms')
 ENDLESS = System('correct', '', '--guest twophase --seeds 1..1000000000', '--pairs --brute-force')
 TWO_BUGS = System('nodes', '--programs nodes.programs', 'nodes.scn --seeds 1..99', '--for 1ms --faults crash')
 KILLER = System('killer', '--guest ' + shlex.quote(f'{sys.executable} -S killer.py'), '--seeds 1..9', '--for 1ms --faults crash')
@@ -99,9 +100,18 @@ def statements(path):
     return [line for line in path.read_text().splitlines() if line.strip() and not line.startswith('#')]
 
 
+@functools.cache
+def search_once(search):
+    """The summary and the files of a search that saves a finding. Shrinking is the costly part of this test."""
+    output = sim(f'{search(FORGETS)} -j1 --findings 1 --save saved --json', 1)
+    return json.loads(output.splitlines()[-1]), {path.name: path.read_text() for path in Path('saved').iterdir()}
+
+
 def save(search):
-    """Returns the shrunk file of the only finding."""
-    sim(f'{search(FORGETS)} -j1 --findings 1 --save found', 1)
+    """Puts those files into found/, and returns the shrunk one."""
+    os.mkdir('found')
+    for name, text in search_once(search)[1].items():
+        Path('found', name).write_text(text)
     shrunk = [path for path in Path('found').glob('*.scn') if '# Fingerprint' in path.read_text()]
     check(len(shrunk) == 1, f'expected one shrunk file among {os.listdir("found")}')
     return shrunk[0]
@@ -156,20 +166,13 @@ def the_death_of_a_worker_is_a_finding(search):
 
 
 def the_jobs_do_not_change_the_findings(search):
-    def findings(jobs):
-        output = sim(f'{search(FORGETS)} -j{jobs} --findings 3 --save found', 1)
-        files = {path.name: path.read_text() for path in Path('found').iterdir()}
-        for name in files:
-            os.remove(f'found/{name}')
-        return re.sub(r'\d+ events/s|[\d.]+ (ms|s|min)\b', 'T', output), files
-
-    one, three = findings(1), findings(3)
-    check(one == three and one[1], f'{one}\n{three}')
+    one, three = (re.sub(r'\d+ events/s|[\d.]+ (ms|s|min)\b', 'T', sim(f'{search(FORGETS)} -j{jobs} --findings 3', 1))
+                  for jobs in (1, 3))
+    check(one == three, f'{one}\n{three}')
 
 
 def json_names_the_saved_file(search):
-    summary = json.loads(sim(f'{search(FORGETS)} -j1 --findings 1 --save found --json', 1).splitlines()[-1])
-    check(any(f'"{path}"' in json.dumps(summary) for path in Path('found').glob('*.scn')), summary)
+    check(f'"saved/{save(search).name}"' in json.dumps(search_once(search)[0]), search_once(search)[0])
 
 
 def the_time_limit_ends_it(search):

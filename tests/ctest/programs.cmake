@@ -74,7 +74,7 @@ program_test(cli.verdicts fast 15 - COMMAND ${python} tests/cli/verdicts.py ${pr
 program_test(cli.membership fast 2 - COMMAND ${python} tests/cli/membership.py ${program} ${source})
 program_test(cli.guided fast 16 memory COMMAND ${python} tests/cli/guided.py ${program} plain)
 program_test(cli.explore fast 10 memory COMMAND ${python} tests/cli/explore.py ${program})
-program_test(cli.searches simulation 6 - COMMAND ${python} tests/cli/searches.py ${program})
+program_test(cli.searches simulation 5 - COMMAND ${python} tests/cli/searches.py ${program})
 program_test(cli.twins fast 5 memory COMMAND ${python} tests/cli/twins.py ${program})
 program_test(cli.depth fast 7 memory COMMAND ${python} tests/cli/depth.py ${program})
 program_test(cli.bft fast 14 memory COMMAND ${python} tests/cli/bft.py ${program})
