@@ -26,11 +26,6 @@ static inline const char *cli_plural(uint64_t count)
 /* The worse of two exit codes. */
 int cli_worse(int a, int b);
 
-/* Text before and after a progress line on a terminal: the line replaces the one before. A narrow
- * terminal must cut it off, since a wrapped line could not be replaced. */
-#define CLI_PROGRESS_BEGIN "\r\033[K\033[?7l"
-#define CLI_PROGRESS_END   "\033[?7h"
-
 /* ---- the program: program.c ---- */
 /* The differences between `terrarium` and a third-party program that embeds the simulator
  * (sim/main.h). main sets this first. */

@@ -8,7 +8,6 @@
 #include "sim/report/advice.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/loop.h"
-#include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 
 #include <inttypes.h>

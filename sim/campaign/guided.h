@@ -2,8 +2,11 @@
 #ifndef SIM_CAMPAIGN_GUIDED_H
 #define SIM_CAMPAIGN_GUIDED_H
 
-#include "sim/campaign/world.h"
+#include "sim/campaign/settings.h"
 #include "sim/search/guided/search.h"
+
+/* Search or merge, print the report, and return the exit code. */
+int guided_campaign(const struct campaign_settings *settings);
 
 /* guided_program.c: if the protocol is ZooKeeper and this program has no edge counters, run the
  * command in the instrumented program instead. If there is none, print a warning and return true.

@@ -7,7 +7,6 @@
 #include "sim/load/saved.h"
 #include "sim/load/scenarios.h"
 #include "sim/report/shrunk.h"
-#include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 

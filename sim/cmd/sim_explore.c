@@ -13,7 +13,6 @@
 #include "sim/report/plot_file.h"
 #include "sim/search/crashes.h"
 #include "sim/search/random/random.h"
-#include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 #include "sim/support/protocol_traits.h"
 

@@ -15,7 +15,7 @@
 #include "sim/load/scenarios.h"
 #include "sim/programs/programs.h"
 #include "sim/report/junit.h"
-#include "sim/search/seeds.h"
+#include "sim/search/limits.h"
 #include "sim/search/stop.h"
 #include "sim/support/protocol_traits.h"
 

@@ -10,9 +10,6 @@
 bool cli_fuzz_enumerate_parse(const char *value, struct world_options *ask);
 bool cli_fuzz_enumerate_begin(struct campaign_settings *settings, bool profile_given);
 
-/* sim_guided.c: search or merge, print the report, and return the exit code. */
-int guided_campaign(const struct campaign_settings *settings);
-
 /* sim_fuzz_timeline.c: run the first world, print its timeline, and return the exit code. */
 int cli_fuzz_timeline(const struct campaign_settings *settings);
 

@@ -6,7 +6,6 @@
 #include "command/command.h"
 #include "command/files.h"
 #include "sim/campaign/guided_report.h"
-#include "sim/cmd/sim_fuzz_options.h"
 #include "sim/search/stop.h"
 
 #include <stdlib.h>

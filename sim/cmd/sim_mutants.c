@@ -3,7 +3,7 @@
 #include "sim/campaign/world.h"
 #include "sim/cmd/commands.h"
 #include "sim/load/options.h"
-#include "sim/search/seeds.h"
+#include "sim/search/limits.h"
 #include "sim/search/stop.h"
 
 #include <string.h>

@@ -447,7 +447,7 @@ static void print_seeds(FILE *out, const void *context, bool refused)
         fprintf(out, "again: %s %s --seed %llu\n", cli_again("run"), file,
                 (unsigned long long)result->first_failed);
     }
-    cli_report_seeds(out, seeds, result, refused);
+    cli_report_seeds(out, result, refused);
     if (result->interrupted) {
         fprintf(out, "go on: %s %s --seeds %llu..%llu\n", cli_again("run"), file,
                 (unsigned long long)seeds->first + result->completed,

@@ -11,7 +11,6 @@
 #include "sim/report/page.h"
 #include "sim/report/shrunk.h"
 #include "sim/search/random/random.h"
-#include "sim/search/seeds.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 

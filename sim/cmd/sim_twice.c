@@ -6,7 +6,7 @@
 #include "sim/load/options.h"
 #include "sim/load/scenarios.h"
 #include "sim/pipe/pipe.h"
-#include "sim/search/seeds.h"
+#include "sim/search/limits.h"
 #include "sim/search/stop.h"
 #include "sim/world/twice.h"
 

@@ -9,6 +9,7 @@
 #include "sim/load/saved.h"
 #include "sim/load/shipped.h"
 #include "sim/runner/runner.h"
+#include "sim/scenario/verbs.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -270,4 +271,20 @@ void cli_scenarios_drop(struct scenario **scenarios, uint32_t count)
 bool cli_scenario_may_be_longer(struct span start)
 {
     return start.len < SCN_RECORDING_MAX && scn_is_recording(start);
+}
+
+bool cli_seeds_of(const struct scenario *scenario, uint64_t *first, uint64_t *last)
+{
+    const struct scn_arg *seeds;
+
+    if (scenario->fuzz == NULL) {
+        return false;
+    }
+    seeds = &scenario->fuzz->args[SCN_FUZZ_SEEDS];
+    if (!seeds->given || seeds->number < 1) {
+        return false;
+    }
+    *first = (uint64_t)seeds->number;
+    *last = (uint64_t)seeds->number_high;
+    return true;
 }

@@ -20,6 +20,8 @@ bool cli_use_programs(struct scenario *const *scenarios, uint32_t count);
 /* Parse all files in the order of `paths`; NULL on failure. Free with cli_scenarios_drop. */
 struct scenario **cli_scenarios(char **paths, uint32_t count);
 void cli_scenarios_drop(struct scenario **scenarios, uint32_t count);
+/* The seeds of its `fuzz` line. False if it names none. */
+bool cli_seeds_of(const struct scenario *scenario, uint64_t *first, uint64_t *last);
 /* For a file that is of no use as a scenario: print an error if its name explains why. */
 bool cli_refuse_programs_file(const char *path);
 

@@ -266,20 +266,19 @@ void cli_report_closing(FILE *out, const char *name, const struct run_report *re
             (llu)(wall_us % 1000), (llu)report->fingerprint);
 }
 
-void cli_report_seeds(FILE *out, const struct cli_seeds *seeds,
-                      const struct cli_seeds_result *result, bool refused)
+void cli_report_seeds(FILE *out, const struct cli_seeds_result *result, bool refused)
 {
-    const char *name = seeds->name;
+    const char *name = result->name;
     const struct run_report word = {
-        .result = result->worst, .interrupted = result->interrupted, .inverted = seeds->must_fail};
-    uint64_t last = seeds->first + result->completed - 1;
+        .result = result->worst, .interrupted = result->interrupted, .inverted = result->must_fail};
+    uint64_t last = result->first + result->completed - 1;
     bool good = result->worst == RUN_GOOD && result->unseen == 0;
 
     if (result->unseen > 0 && result->worst == RUN_GOOD) {
         fprintf(out, "  %snot seen%s    line %u: the condition was not true with any seed\n",
                 cli_colour(out, CLI_RED), cli_colour(out, CLI_PLAIN), result->unseen_line);
     }
-    if (last < seeds->first) {
+    if (last < result->first) {
         fprintf(out, "%s interrupted before the first seed finished\n", name);
         return;
     }
@@ -290,9 +289,9 @@ void cli_report_seeds(FILE *out, const struct cli_seeds *seeds,
             name, cli_colour(out, good ? result_colour(&word, refused) : CLI_RED),
             result->unseen > 0 && result->worst == RUN_GOOD ? "VIOLATED"
                                                             : result_word(&word, refused),
-            cli_colour(out, CLI_PLAIN), (llu)seeds->first, (llu)last, (llu)result->failed,
+            cli_colour(out, CLI_PLAIN), (llu)result->first, (llu)last, (llu)result->failed,
             result->worst == RUN_UNDECIDED ? "undecided"
-            : good && seeds->must_fail     ? "unexpected"
+            : good && result->must_fail    ? "unexpected"
                                            : "failed",
             (llu)(result->sim_us / 1000000), (llu)(result->sim_us % 1000000),
             (llu)result->counts.events, (llu)(result->wall_us / 1000),

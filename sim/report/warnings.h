@@ -3,7 +3,7 @@
 #define SIM_REPORT_WARNINGS_H
 
 #include "base/json.h"
-#include "sim/search/seeds.h"
+#include "sim/report/run.h"
 
 #include <stdio.h>
 

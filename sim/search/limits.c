@@ -72,3 +72,19 @@ bool search_limits_take(struct search_limits *limits, const struct cli_option *o
     }
     return true;
 }
+
+void cli_seeds_warn_if_single(const char *value)
+{
+    char buffer[160];
+    struct text why;
+    uint64_t seed;
+
+    if (text_parse_u64(text_trim(span_text(value)), &seed) == ERR_OK && seed > 1) {
+        text_init(&why, buffer, sizeof(buffer));
+        text_format(&why,
+                    "%llu is one seed; write 1..%llu for that many, or %llu..%llu for that one",
+                    (unsigned long long)seed, (unsigned long long)seed, (unsigned long long)seed,
+                    (unsigned long long)seed);
+        cli_option_warn("seeds", buffer);
+    }
+}

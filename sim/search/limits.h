@@ -31,5 +31,7 @@ struct search_limits {
  * too. Prints an error on failure. */
 bool search_limits_take(struct search_limits *limits, const struct cli_option *option,
                         const char *value);
+/* Whoever writes --seeds 200 may expect 200 seeds, and would take one pass for all of them. */
+void cli_seeds_warn_if_single(const char *value);
 
 #endif

@@ -5,47 +5,12 @@
 #include "command/command.h"
 #include "sim/finding/finding.h"
 #include "sim/load/guests.h"
-#include "sim/scenario/verbs.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/stop.h"
 #include "sim/support/protocol_traits.h"
 
 #include <inttypes.h>
 #include <string.h>
-
-void cli_seeds_warn_if_single(const char *value)
-{
-    char buffer[160];
-    struct text why;
-    uint64_t seed;
-
-    if (text_parse_u64(text_trim(span_text(value)), &seed) == ERR_OK && seed > 1) {
-        text_init(&why, buffer, sizeof(buffer));
-        text_format(&why,
-                    "%llu is one seed; write 1..%llu for that many, or %llu..%llu for that one",
-                    (unsigned long long)seed, (unsigned long long)seed, (unsigned long long)seed,
-                    (unsigned long long)seed);
-        cli_option_warn("seeds", buffer);
-    }
-}
-
-bool cli_seeds_of(const struct scenario *scenario, uint64_t *first, uint64_t *last)
-{
-    const struct scn_arg *seeds;
-
-    if (scenario->fuzz == NULL) {
-        return false;
-    }
-    seeds = &scenario->fuzz->args[SCN_FUZZ_SEEDS];
-    if (!seeds->given || seeds->number < 1) {
-        return false;
-    }
-    *first = (uint64_t)seeds->number;
-    *last = (uint64_t)seeds->number_high;
-    return true;
-}
-
-/* ---- a range of seeds ---- */
 
 /* What one seed, or all seeds so far, have shown about the `sometimes` lines, in file order. */
 struct sometimes {
@@ -306,7 +271,10 @@ void cli_seeds_play(struct run *run, const struct cli_seeds *seeds, struct cli_s
                                   .count_findings = count_findings,
                                   .put_progress = put_progress};
 
-    *result = (struct cli_seeds_result){.worst = RUN_GOOD};
+    *result = (struct cli_seeds_result){.name = seeds->name,
+                                        .first = seeds->first,
+                                        .must_fail = seeds->must_fail,
+                                        .worst = RUN_GOOD};
     result->timed_out = search_run(&range.search, &source, &range) == SEARCH_TIMED_OUT;
     result->broken = range.search.broken;
     result->wall_us = cli_wall_us() - range.search.start_us;
