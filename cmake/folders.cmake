@@ -5,4 +5,5 @@ set(sim_world_folders sim/support sim/world sim/world/disk sim/world/tcp sim/pro
 set(sim_folders ${sim_world_folders} sim/cluster sim/pipe sim/finding sim/search/nearby sim/search/shrink sim/search/likely sim/search/explore sim/search/guided
     sim/report/plot)
 # The commands, which start processes and print.
-set(sim_command_folders sim/inspect sim/load sim/search sim/report sim/campaign sim/cmd)
+set(sim_command_folders sim/inspect sim/load sim/search sim/report sim/finding/file sim/source/seeds sim/source/nearby
+    sim/source/explore sim/source/random sim/source/random/summary sim/source/fuzz sim/cmd)

@@ -1,9 +1,8 @@
-#include "sim/campaign/explore_jobs.h"
+#include "sim/source/explore/jobs.h"
 
 #include "base/mem.h"
 #include "base/quantity.h"
 #include "command/files.h"
-#include "sim/campaign/explore_report.h"
 #include "sim/cmd/commands.h"
 #include "sim/cmd/strict.h"
 #include "sim/load/guests.h"
@@ -14,6 +13,7 @@
 #include "sim/search/crashes.h"
 #include "sim/search/random/random.h"
 #include "sim/search/stop.h"
+#include "sim/source/explore/report.h"
 #include "sim/support/protocol_traits.h"
 
 #include <string.h>

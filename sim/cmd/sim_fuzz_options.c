@@ -1,11 +1,6 @@
 #include "sim/cmd/sim_fuzz_options.h"
 
 #include "command/files.h"
-#include "sim/campaign/calibrate.h"
-#include "sim/campaign/guided.h"
-#include "sim/campaign/html.h"
-#include "sim/campaign/random_search.h"
-#include "sim/campaign/save.h"
 #include "sim/cmd/commands.h"
 #include "sim/cmd/strict.h"
 #include "sim/layers/layers.h"
@@ -17,6 +12,11 @@
 #include "sim/report/junit.h"
 #include "sim/search/limits.h"
 #include "sim/search/stop.h"
+#include "sim/source/fuzz/guided.h"
+#include "sim/source/fuzz/random_search.h"
+#include "sim/source/random/calibrate.h"
+#include "sim/source/random/summary/html.h"
+#include "sim/source/random/text.h"
 #include "sim/support/protocol_traits.h"
 
 #include <stdlib.h>

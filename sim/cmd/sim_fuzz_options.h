@@ -2,8 +2,8 @@
 #ifndef SIM_CMD_SIM_FUZZ_OPTIONS_H
 #define SIM_CMD_SIM_FUZZ_OPTIONS_H
 
-#include "sim/campaign/settings.h"
-#include "sim/campaign/summary.h"
+#include "sim/source/random/settings.h"
+#include "sim/source/random/summary/summary.h"
 
 /* sim_fuzz_twins.c: parse the value of --enumerate; then set the profile and the seeds, and print
  * the number of schedules. Both print an error on failure. */

@@ -2,9 +2,9 @@
 #include "sim/cmd/sim_fuzz_options.h"
 
 #include "base/mem.h"
-#include "sim/campaign/save.h"
 #include "sim/cmd/sim_run.h"
 #include "sim/load/scenarios.h"
+#include "sim/source/random/text.h"
 
 int cli_fuzz_timeline(const struct campaign_settings *settings)
 {

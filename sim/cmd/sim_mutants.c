@@ -1,10 +1,10 @@
 #include "command/json.h"
 #include "sim/byzantine.h"
-#include "sim/campaign/world.h"
 #include "sim/cmd/commands.h"
 #include "sim/load/options.h"
 #include "sim/search/limits.h"
 #include "sim/search/stop.h"
+#include "sim/source/random/world.h"
 
 #include <string.h>
 

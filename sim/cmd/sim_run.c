@@ -1,7 +1,5 @@
 #include "sim/cmd/sim_run.h"
 
-#include "sim/campaign/confirm.h"
-#include "sim/campaign/seeds_findings.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
@@ -20,6 +18,8 @@
 #include "sim/scenario/measure.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/stop.h"
+#include "sim/source/nearby/confirm.h"
+#include "sim/source/seeds/findings.h"
 #include "sim/support/release.h"
 
 #include <errno.h>

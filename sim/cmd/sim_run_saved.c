@@ -2,10 +2,10 @@
  * whether its bug is fixed. */
 #include "sim/cmd/sim_run.h"
 
-#include "sim/campaign/confirm.h"
 #include "sim/report/junit.h"
 #include "sim/scenario/violated.h"
 #include "sim/search/stop.h"
+#include "sim/source/nearby/confirm.h"
 
 #include <string.h>
 
