@@ -33,7 +33,8 @@ FILES = {
                'echo >"$1/started"\necho ready\nexec sleep 9999\n',
     'nodes.programs': 'n1 = sh node.sh {data} index\nn2 = sh node.sh {data} manifest\n',
     'nodes.scn': 'cluster programs nodes=2\nwithin 1s expect printed n1 "ready"\nat 1s\n',
-    'nodes-random.scn': 'cluster programs nodes=2\nrun 2s\nfuzz seeds=1..99 crash=1 down=1ms..9ms from=500ms quiet=1s\n',
+    'nodes-random.scn': 'cluster programs nodes=2\nrun 2s\n'
+                        'fuzz seeds=1..99 crash=1 down=1ms..9ms from=500ms quiet=1s\n',
     # This guest kills the process that runs its world, as soon as a node crashes.
     'killer.py': '''import json, os, sys
 print(json.dumps({"version": 1, "guest": "g", "processes": "n", "checks": {"kept": "nothing is lost"},
@@ -69,7 +70,8 @@ class System:
 FORGETS = System('forgets', '', '--guest twophase --with forget=vote --seeds 1..200', '--for 1ms')
 ENDLESS = System('correct', '', '--guest twophase --seeds 1..1000000000', '--pairs --brute-force')
 TWO_BUGS = System('nodes', '--programs nodes.programs', 'nodes.scn --seeds 1..99', '--for 1ms --faults crash')
-KILLER = System('killer', '--guest ' + shlex.quote(f'{sys.executable} -S killer.py'), '--seeds 1..9', '--for 1ms --faults crash')
+KILLER = System('killer', '--guest ' + shlex.quote(f'{sys.executable} -S killer.py'), '--seeds 1..9',
+                '--for 1ms --faults crash')
 
 
 def fuzz(system):
@@ -182,16 +184,17 @@ def the_time_limit_ends_it(search):
 def only_known_findings_are_no_pass(search):
     Path('forgets-random.scn').write_text(PAYMENT % '' + 'fuzz seeds=1..3\nnever expect t1 is up\n')
     Path('known.txt').write_text('t1 is up\n')
-    check('every seed has ended at a known' in sim(f'{search(FORGETS)} --known known.txt', 3), "another reason is given")
+    output = sim(f'{search(FORGETS)} --known known.txt', 3)
+    check('every seed has ended at a known finding' in output, output)
 
 
 def a_finding_is_printed_before_its_analysis(_):
     """The guest notes, for each world that starts, whether the finding has been printed."""
     Path('witness.py').write_text(WITNESS)
     guest = shlex.quote(f'{sys.executable} -S witness.py')
+    words = shlex.split(f'fuzz --guest {guest} --profile crash --seeds 1..19 --findings 1 -j1')
     with open('out', 'w') as out:
-        subprocess.run([PROGRAM, 'sim', *shlex.split(f'fuzz --guest {guest} --profile crash --seeds 1..19 --findings 1 -j1')],
-                       check=False, stdout=out)
+        subprocess.run([PROGRAM, 'sim', *words], check=False, stdout=out)
     check('  needs: ' in Path('out').read_text(), Path('out').read_text())
     check('True' in Path('witnessed').read_text(), 'all runs have preceded the finding')
 

@@ -2,7 +2,8 @@
  *
  * A tick is a short wait that times out. Each costs a stop, although most find no work. Linux may
  * end any wait late. A thread that counts its ticks instead of reading the clock looks idle too,
- * which is why a search repeats its findings with exact timers (sim/source/random/exact_timers.c). */
+ * which is why a search repeats its findings with exact timers
+ * (sim/source/random/exact_timers.c). */
 #include "sim/programs/kernel/kernel_in.h"
 
 #include "base/minmax.h"

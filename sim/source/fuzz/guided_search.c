@@ -1,5 +1,5 @@
-/* guided_search.c - `sim fuzz --guided`: runs the worlds of the corpus, and then those that the search
- * derives. Results are taken in the order of the worlds, so timing has no effect on the search. */
+/* guided_search.c - `sim fuzz --guided`: runs the worlds of the corpus, and then those that the
+ * search derives. Results are taken in the order of the worlds, so timing has no effect on it. */
 #include "sim/source/fuzz/guided.h"
 
 #include "base/minmax.h"
