@@ -516,7 +516,7 @@ static void put_next(const struct explore_search *search, const struct closing *
 static void print_closing(const struct explore_search *search, const struct explore_tally *sum,
                           const struct verdict *verdict, const char *first_saved)
 {
-    char buffer[CLI_TESTED_BYTES + SEARCH_KNOWN_OPTIONS_BYTES + 2 * PATH_MAX];
+    char buffer[CLI_TESTED_BYTES + SEARCH_KNOWN_OPTIONS_BYTES + (size_t)2 * PATH_MAX];
     const struct closing closing = {.verdict = verdict,
                                     .evidence = &sum->evidence,
                                     .worlds = sum->runs,

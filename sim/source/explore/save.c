@@ -41,7 +41,7 @@ bool explore_save(const struct explore_search *search, const struct explore_find
     const struct finding_save save = {.limits = &settings->limits,
                                       .name = name_after(settings->file),
                                       .shrinks = can_be_shrunk(group)};
-    char buffer[4 * PATH_MAX + sizeof(settings->scope)];
+    char buffer[(size_t)4 * PATH_MAX + sizeof(settings->scope)];
     struct found_world world = {.seed = settings->options.seed,
                                 .command = "explore",
                                 .options = buffer,
