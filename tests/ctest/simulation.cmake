@@ -47,7 +47,6 @@ foreach(start election restart hand-over reconfig)
 endforeach()
 
 # --- the search of lasting faults ---
-# The family five-voters is a measurement, because a few of its patterns exceed the bound.
 set(availability ${python} -B tests/availability/search.py build/terrarium)
 terrarium_test(availability.sample simulation 15 COMMAND ${availability} --sample 300)
 terrarium_test(long.availability long 1300 COMMAND ${availability})
