@@ -439,6 +439,9 @@ void members_write_committed(struct members *members, struct fx *fx)
         return;
     }
     files_back_up(members, fx);
+    if (members->seen == NULL && guest != NULL) {
+        members_write_next(members, fx, committed); /* before NAME points to no version */
+    }
     name = files_dynamic_name(members, guest == NULL, buffer);
     bytes_init(&out, members->mem);
     members_print_dynamic(committed, guest, false, &out);
@@ -448,7 +451,7 @@ void members_write_committed(struct members *members, struct fx *fx)
     fx->failed = fx->failed || members->lines_sent.failed;
     bytes_drop(&out);
     files_point_there(members, fx, name, own == NULL ? guest : own);
-    if (members->seen == NULL) {
+    if (members->seen == NULL && guest == NULL) {
         members_remove_next(members, fx);
     }
 }
