@@ -395,6 +395,8 @@ void zk_members_trace(struct zk_run *zk, uint32_t process, int64_t version);
 bool zk_has_quorum(const struct zk_run *zk, uint64_t processes);
 /* Are they a quorum of every membership that applies to the history ending with `zxid`? */
 bool zk_has_quorum_for(const struct zk_run *zk, uint64_t processes, int64_t zxid);
+/* Are they a quorum of the membership with which the ensemble began? */
+bool zk_has_configured_quorum(const struct zk_run *zk, uint64_t processes);
 /* Are they a quorum of the newest committed membership and of all that were proposed since? */
 bool zk_has_every_quorum(const struct zk_run *zk, uint64_t processes);
 /* Is the server a voter in the newest committed membership, or in one proposed since? */

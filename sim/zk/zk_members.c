@@ -128,6 +128,11 @@ bool zk_has_quorum(const struct zk_run *zk, uint64_t processes)
     return members_have_quorum(zk, members_now(zk), processes);
 }
 
+bool zk_has_configured_quorum(const struct zk_run *zk, uint64_t processes)
+{
+    return members_have_quorum(zk, &zk->members[0], processes);
+}
+
 bool zk_has_quorum_for(const struct zk_run *zk, uint64_t processes, int64_t zxid)
 {
     for (uint32_t i = zk->members_count; i-- > 0;) {

@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "base/strings.h"
+#include "protocol/config/members_record.h"
 #include "protocol/store/store.h"
 #include "sim/runner/builtin.h"
 #include "sim/zk/checks/zk_checks.h"
@@ -63,6 +64,33 @@ static bool is_only_loss(const struct zk_run *zk, const struct guest_set *who, u
         }
     }
     return true;
+}
+
+static bool records_membership(const struct zk_run *zk, uint32_t process)
+{
+    struct file_view file;
+
+    for (uint32_t i = 0; sim_file_at(zk->run->sim, process, i, &file); i++) {
+        if (file.dir == DIR_DATA && span_is(file.name, RECORD_FILE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A server that loses its recorded membership returns to the configured one, even if it was
+ * removed. If it completes a quorum of empty servers there, they start a new ensemble. */
+static bool would_start_anew(const struct zk_run *zk, const struct guest_set *who, uint32_t process)
+{
+    uint64_t empty = 0;
+
+    if (!records_membership(zk, process) || zk->members[0].bit[process] == 0) {
+        return false;
+    }
+    for (uint32_t p = 0; p < zk->server_count; p++) {
+        empty |= guest_set_has(who, p) || !is_synchronised(zk, p) ? 1ull << p : 0;
+    }
+    return zk_has_configured_quorum(zk, empty);
 }
 
 /* Is everything that `lost` has written committed, in epochs that `survivor` has joined? Then its
@@ -179,7 +207,7 @@ enum guest_truth zk_ask_expendable(struct guest_run *run, const struct guest_val
         return GUEST_NOT_YET;
     }
     for (uint32_t p = guest_set_next(who, 0); p != SIM_NONE; p = guest_set_next(who, p + 1)) {
-        if (!zk_is_server(zk, p) || (parts && !would_show(zk)) ||
+        if (!zk_is_server(zk, p) || (parts && !would_show(zk)) || would_start_anew(zk, who, p) ||
             (zk_may_count(zk, p) && !is_expendable(zk, who, p, parts, empty) &&
              !(empty && is_only_loss(zk, who, p)))) {
             text_format(answer->why,
