@@ -164,8 +164,8 @@ void election_avoid(struct election *election, int64_t leader, uint64_t until_us
 /* `candidate` has failed this server, so the votes for it count only in the rounds that are its
  * turn (election_pass.c). The server still joins it if a quorum reports it as their leader. */
 void election_pass_over(struct election *election, int64_t candidate);
-/* Did a quorum without its winner take part in the last election? */
-bool election_had_quorum_without_leader(const struct election *election);
+/* Has a quorum without `candidate` taken part in the present or last election? */
+bool election_has_quorum_without(const struct election *election, int64_t candidate);
 /* With more than three voters, each member of a connected quorum can fail with other outsiders, and
  * so pass over other candidates. After several rounds, a server therefore passes over them all. */
 bool election_is_contested(const struct election *election);

@@ -100,9 +100,8 @@ void election_pass_over(struct election *election, int64_t candidate)
     slot->barred_until = election->rounds + 1 + barred;
 }
 
-bool election_had_quorum_without_leader(const struct election *election)
+bool election_has_quorum_without(const struct election *election, int64_t candidate)
 {
-    const int64_t leader = election->current.leader;
     struct acks acks = {0};
 
     for (uint32_t i = 0; i < election->slot_count; i++) {
@@ -110,7 +109,7 @@ bool election_had_quorum_without_leader(const struct election *election)
         const bool took_part = slot->sid == election->sid || slot->current.present ||
                                slot->established.present || slot->looks_in >= election->round;
 
-        if (took_part && slot->sid != leader) {
+        if (took_part && slot->sid != candidate) {
             acks_join(&acks, slot->bits);
         }
     }
@@ -175,6 +174,25 @@ uint64_t election_turn_ends_us(const struct election *election)
     return turn->ends_us;
 }
 
+static void election_readmit_all(struct election *election)
+{
+    for (uint32_t i = 0; i < election->slot_count; i++) {
+        election->slots[i].failed = false;
+        election->slots[i].barred_until = 0;
+    }
+    election->rounds = 0;
+}
+
+/* Taking turns is of no use if every quorum that is heard needs the ignored candidate. */
+void election_review_turn(struct election *election)
+{
+    ENSURE(election->turn.has_ignored);
+    election->turn.has_ignored = false;
+    if (!election_has_quorum_without(election, election->turn.ignored.leader)) {
+        election_readmit_all(election);
+    }
+}
+
 /* ---- what is remembered until the server serves ---- */
 
 void election_count_timeout(struct election *election, int64_t candidate)
@@ -196,10 +214,8 @@ uint32_t election_get_timeouts(const struct election *election, int64_t candidat
 void election_forget_failures(struct election *election)
 {
     for (uint32_t i = 0; i < election->slot_count; i++) {
-        election->slots[i].failed = false;
-        election->slots[i].barred_until = 0;
         election->slots[i].timeouts = 0;
     }
     election->attempts = 0;
-    election->rounds = 0;
+    election_readmit_all(election);
 }

@@ -49,6 +49,8 @@ void election_keep_ignored(struct election *election, const struct vote *vote);
 void election_time_turn(struct election *election, uint64_t now_us);
 /* When the next round must begin; WAKE_NEVER unless a better vote was ignored in this one. */
 uint64_t election_turn_ends_us(const struct election *election);
+/* Call this at that time, before the next round begins. */
+void election_review_turn(struct election *election);
 /* This server serves, so its next election is a first attempt. */
 void election_forget_failures(struct election *election);
 

@@ -224,7 +224,8 @@ void server_attempt_end(struct server *server, enum reason why)
     }
     if (server->role == ROLE_FOLLOWING &&
         (why == REASON_OTHER_QUORUM_WAITS ||
-         (attempt_has_lost_leader(why) && election_had_quorum_without_leader(election)))) {
+         (attempt_has_lost_leader(why) &&
+          election_has_quorum_without(election, server->follows)))) {
         election_pass_over(election, server->follows);
     }
 }
