@@ -201,7 +201,7 @@ programs_test(findings simulation 20 findings.py conditions idle_world checker c
               lost_writes twice shrinking shrinking_ids application_faults explore)
 programs_test(findings.explore programs 70 findings.py explore LONG)
 programs_test(exits simulation 15 exits.py intended announced early disk_faults ignored_fsyncs crashes failed_restarts other_exits
-              error_lines variables in_c in_python sanitizers)
+              equal_failures error_lines variables in_c in_python sanitizers)
 programs_test(exits.languages programs 90 exits.py in_go in_rust in_java go_races)
 programs_test(hangs simulation 15 hangs.py SLOW 25 saved_hangs)
 programs_test(inside simulation 8 inside.py in_c in_python client_cores listening_client cpp_frames contents)

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Tests each row of the table in docs/simulate/exits.md. usage: exits.py PROGRAM [CHECK...]"""
+import re
 from pathlib import Path
 
 from harness import HERE, JAVA, PYTHON, execute, main, objects, sim
@@ -20,11 +21,11 @@ def shell(text):
     return 'sh program.sh {data}'
 
 
-def run(role, lines, command, cluster='', own='', length='4s'):
+def run(role, lines, command, cluster='', own='', length='4s', more=()):
     """Returns `passes`, `warning` or `finding`, the words of the command, and the findings."""
     who, header = ROLES[role]
     Path('test.scn').write_text(f'{header.format(cluster, own)}\n{lines.replace("WHO", who)}\nrun {length}\n')
-    words = ('run', 'test.scn', '--program', 'node=sleep 999', '--program', f'{who}={command}')
+    words = ('run', 'test.scn', '--program', 'node=sleep 999', '--program', f'{who}={command}', *more)
     output = sim(*words, '--json', code=(0, 1))
     findings = objects(output)[0].get('findings')
     check(not findings or findings[0]['check'] == 'program-exit', output)
@@ -126,6 +127,25 @@ def failed_restarts():
     # A server that has served is past its start.
     ends('finding', lines + '\nsometimes expect printed n1 "ready"', shell('echo ready; sleep 2; exit 1'),
          cluster='watchdog=strict', text='no disk fault explains', **options)
+
+
+def equal_failures():
+    """The server fails each restart before its start number `last`. Its error has that number."""
+    def starts(lines='', error='lock $n exists', last=99, result='finding', length='90s', **options):
+        command = shell(f'echo >>$1/starts; n=$(wc -l <$1/starts); [ $n = 1 -o $n -ge {last} ] && exec sleep 999\n'
+                        f'echo "fatal: {error}"; exit 1')
+        found, words, _ = run('server', f'at 1s crash n1 for 10ms\n{lines}', command, 'watchdog=on', length=length,
+                              **options)
+        expect(f'the result with {lines!r}', found, result)
+        return [int(at) for at in re.findall(r'(\d+)\.\d+ +n1 +start by the watchdog', sim(*words, code=(0, 1)))]
+
+    expect('one more start, after the recovery time', starts(), [1, 2, 31])
+    expect('a fault begins and ends', starts('at 10s pause n2 for 5s'), [1, 2, 10, 15, 45])
+    expect('a fault without an end', starts('at 1s pause n2', result='passes', length='70s'), [1, 2, 32, 62])
+    check(len(starts(error='lock $(echo $n | tr 0-9 g-p) exists')) > 8, 'other failures were taken for equal ones')
+    starts('at 40s\nwithin 0s expect recovered', last=5, result='passes')
+    late = starts('client c1 start=13s', length='20s', last=5, result='passes', more=('--program', 'client=sleep 99'))
+    expect('another process starts', late, [1, 2, 13])
 
 
 def other_exits():
@@ -232,5 +252,5 @@ def go_races():
 
 
 main([intended, announced, early, disk_faults, ignored_fsyncs,
-      crashes, failed_restarts, other_exits, error_lines, variables, in_c, in_python,
+      crashes, failed_restarts, equal_failures, other_exits, error_lines, variables, in_c, in_python,
       in_java, in_rust, in_go, sanitizers, go_races])

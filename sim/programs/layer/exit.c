@@ -185,7 +185,7 @@ static void try_again(struct run *run, const struct end *end)
     const bool early = evidence_faults(run_evidence(run)) == 0;
 
     exits_of(run)->lives[end->process].failed_early |= early;
-    run_note_failed_start(run, end->process, end->error.cited);
+    run_note_failed_start(run, end->process, end->code, &end->error);
     if (!run_restart(run, end->process, true)) {
         report_failed_starts(run, end, early);
     } else if (!is_supervised(run, end) && !end->announced) {

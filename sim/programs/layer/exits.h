@@ -46,6 +46,8 @@ struct run_life {
     } failure;
     uint64_t first_hurt_us; /* in its last life with a disk error or corruption, before `failure` */
     uint32_t failed_starts; /* in a row */
+    uint32_t equal_failures;        /* the last of those that have ended in the same way */
+    uint64_t failure_shape;         /* that way */
     uint64_t restarts, back_off_us; /* by its entry `restart`: their number, and the last wait */
     uint64_t failing_us;            /* when the first of those began */
     uint64_t longest_failure_us;    /* how long such a start has lasted */
@@ -128,7 +130,8 @@ bool run_keeps_failing(const struct run *run, uint32_t process);
 bool run_is_restarting(const struct run *run);
 uint64_t run_recovery_us(const struct run *run);
 /* A start has failed without an excuse. After the recovery time, go to the repairs. */
-void run_note_failed_start(struct run *run, uint32_t process, struct run_cited error);
+void run_note_failed_start(struct run *run, uint32_t process, uint64_t code,
+                           const struct output_error *error);
 /* A supervised server has exited with an error, and may do so after each start. */
 void run_begin_probation(struct run *run, uint32_t process);
 enum scn_watchdog run_watchdog(const struct run *run);

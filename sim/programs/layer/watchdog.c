@@ -24,6 +24,8 @@
 #define POLICY_WAIT_US     100000u
 #define POLICY_RESET_US    10000000u
 
+constexpr uint32_t EQUAL_FAILURES_MAX = 3; /* then a further start needs a reason */
+
 enum scn_watchdog run_watchdog(const struct run *run)
 {
     return (enum scn_watchdog)run->scenario->common_args[SCN_CLUSTER_WATCHDOG].number;
@@ -156,6 +158,45 @@ void run_begin_probation(struct run *run, uint32_t process)
 
 /* ---- restarts ---- */
 
+/* Would a start at this time come after the whole recovery time without faults? */
+static bool is_overdue(const struct run *run, uint32_t process, uint64_t start_us)
+{
+    const uint64_t recovery_us = exits_of(run)->recovery_us;
+
+    return start_us >= exits_of(run)->lives[process].failing_us + recovery_us &&
+           run_faultless_us(run) >= recovery_us + (sim_now(run->sim) - start_us);
+}
+
+static bool has_other_started(const struct run *run, uint64_t since_us)
+{
+    for (uint32_t p = 0; p < run->process_count; p++) {
+        if (!run->processes[p].down && run->processes[p].started_us > since_us) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A start can cost seconds of CPU time. One that keeps failing in the same way is repeated only if
+ * the world has changed, or to reach the verdict. Under a fault without an end there is no verdict,
+ * but the cause may still expire. */
+static bool is_start_futile(const struct run *run, uint32_t process)
+{
+    const struct run_life *life = &exits_of(run)->lives[process];
+    const uint64_t last_us = run->processes[process].started_us;
+
+    if (MIN(life->failed_starts, life->equal_failures) < EQUAL_FAILURES_MAX) {
+        return false;
+    }
+    const bool has_changed = MAX(run_disturbed_us(run), guest_acted_us(run->guest_run)) > last_us ||
+                             has_other_started(run, last_us);
+    const bool is_due =
+        is_overdue(run, process, sim_now(run->sim)) ||
+        (run_faultless_us(run) == 0 && sim_now(run->sim) >= last_us + exits_of(run)->recovery_us);
+
+    return !has_changed && !is_due;
+}
+
 static void restart(struct sim *sim, void *context, uint64_t argument)
 {
     struct run *run = context;
@@ -166,7 +207,8 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
         sim_incarnation(sim, process) != argument / GUEST_PROCESS_MAX) {
         return;
     }
-    if (!supervised && guest_disk_fails(run->guest_run, process)) {
+    if (!supervised &&
+        (guest_disk_fails(run->guest_run, process) || is_start_futile(run, process))) {
         sim_schedule(sim, sim_now(sim) + BACK_OFF_US, restart, run, argument);
         return;
     }
@@ -181,14 +223,19 @@ static void restart(struct sim *sim, void *context, uint64_t argument)
 }
 
 /* A server may well refuse to start while it can reach no other. */
-void run_note_failed_start(struct run *run, uint32_t process, struct run_cited error)
+void run_note_failed_start(struct run *run, uint32_t process, uint64_t code,
+                           const struct output_error *error)
 {
     struct run_life *life = &exits_of(run)->lives[process];
     const struct guest_set cut = run_cut_servers(run, process);
+    const uint64_t shape = output_shape_of(span_text(error->words)) + code;
 
+    life->equal_failures =
+        life->failed_starts > 0 && shape == life->failure_shape ? life->equal_failures + 1 : 1;
+    life->failure_shape = shape;
     if (life->failure.at_us == 0) {
         life->failure.at_us = sim_now(run->sim);
-        life->failure.cited = error;
+        life->failure.cited = error->cited;
     }
     if (sim_now(run->sim) < life->failure.at_us + exits_of(run)->recovery_us ||
         process >= run->server_count || !guest_has_watchdog(run->guest_run) ||
@@ -200,16 +247,6 @@ void run_note_failed_start(struct run *run, uint32_t process, struct run_cited e
                   span_text("has failed to start for the recovery time, so the world skips its "
                             "remaining outages"));
     }
-}
-
-/* Did this attempt begin after the whole recovery time without faults? */
-static bool is_overdue(const struct run *run, uint32_t process)
-{
-    const uint64_t recovery_us = exits_of(run)->recovery_us;
-
-    return run->processes[process].started_us >=
-               exits_of(run)->lives[process].failing_us + recovery_us &&
-           run_faultless_us(run) >= recovery_us + uptime_us(run, process);
 }
 
 bool run_restart(struct run *run, uint32_t process, bool failed_start)
@@ -228,7 +265,7 @@ bool run_restart(struct run *run, uint32_t process, bool failed_start)
     if (delay_us < 0 && run_watchdog(run) == SCN_WATCHDOG_OFF) {
         return true;
     }
-    if (failed_start && is_overdue(run, process)) {
+    if (failed_start && is_overdue(run, process, run->processes[process].started_us)) {
         return false;
     }
     if (delay_us < 0) {
