@@ -18,10 +18,17 @@
 
 #define NAME_MAX_BYTES  30u
 #define TEMPLATE_DATE   "date=2027-01-01"
+#define SERVERS_STEP    "# Build or install your servers here."
 #define SECONDS_PER_DAY 86400
 
 static const char *const languages[] = {"c", "python", "go", "java", "rust", NULL};
 static const char *const clients[] = {"kazoo", "curator", NULL};
+/* In the order of `clients`: the step that their CI job has in place of SERVERS_STEP. */
+static const char *const client_steps[] = {
+    "- run: apt-get install -y --no-install-recommends python3-kazoo",
+    "- run: apt-get install -y --no-install-recommends default-jdk-headless "
+    "libcurator-recipes-java",
+};
 
 static const char *const services[] = {"kv",   "set", "g-set", "counter", "log",
                                        "lock", "txn", "tests", NULL};
@@ -254,6 +261,19 @@ static bool copy_template(struct project *project, const char *template_name)
     return find_template(template_name, from) && copy_folder(project, from, project->name[0]);
 }
 
+/* Add the files of the starter for servers that the project's own template lacks. */
+static bool copy_skeleton(struct project *project)
+{
+    static const char *const shared[] = {"Makefile", ".gitignore", ".github", NULL};
+    char servers[PATH_MAX];
+    bool good = find_template("servers", servers);
+
+    for (const char *const *file = shared; good && *file != NULL; file++) {
+        good = copy_entry(project, servers, project->name[0], *file);
+    }
+    return good;
+}
+
 static char upper(char letter)
 {
     static const char small[] = "abcdefghijklmnopqrstuvwxyz";
@@ -290,8 +310,7 @@ static bool name_take(struct project *project, const char *name)
     return true;
 }
 
-/* `client` is the template of an application, or NULL. */
-static int make_project(const char *name, uint32_t language, bool with_sdk, const char *client)
+static int make_protocol_project(const char *name, uint32_t language, bool with_sdk)
 {
     const struct sdk_variant *sdk = with_sdk ? &sdk_variants[language] : NULL;
     struct project project = {0};
@@ -312,15 +331,27 @@ static int make_project(const char *name, uint32_t language, bool with_sdk, cons
     if (sdk != NULL && sdk->overlay != NULL && !copy_template(&project, sdk->overlay)) {
         return CLI_USAGE;
     }
-    if (!copy_template(&project, client != NULL ? client : languages[language])) {
+    if (!copy_template(&project, languages[language])) {
         return CLI_USAGE;
     }
-    printf("%s/: %u files, %s with its tests\n", name, project.files,
-           client != NULL ? "an application" : "a protocol");
+    printf("%s/: %u files, a protocol with its tests\n", name, project.files);
     if (sdk != NULL) {
         printf("The project needs %s.\n", sdk->package);
     }
     printf("next: cd %s && make test\n", name);
+    return CLI_OK;
+}
+
+static int make_application_project(const char *name, uint32_t client)
+{
+    struct project project = {.replacements = {{SERVERS_STEP, client_steps[client]}}};
+
+    if (!name_take(&project, name) || !copy_template(&project, clients[client]) ||
+        !copy_skeleton(&project)) {
+        return CLI_USAGE;
+    }
+    printf("%s/: %u files, an application with its tests\nnext: cd %s && make test\n", name,
+           project.files, name);
     return CLI_OK;
 }
 
@@ -334,18 +365,12 @@ static void put_date(char date[sizeof(TEMPLATE_DATE)])
 
 static int make_tests_project(const char *name)
 {
-    static const char *const shared[] = {"Makefile", ".gitignore", ".github", NULL};
     char date[sizeof(TEMPLATE_DATE)] = TEMPLATE_DATE;
     struct project project = {.replacements = {{TEMPLATE_DATE, date}}};
-    char servers[PATH_MAX];
     bool good;
 
     put_date(date);
-    good = name_take(&project, name) && copy_template(&project, "tests") &&
-           find_template("servers", servers);
-    for (const char *const *file = shared; good && *file != NULL; file++) {
-        good = copy_entry(&project, servers, name, *file);
-    }
+    good = name_take(&project, name) && copy_template(&project, "tests") && copy_skeleton(&project);
     if (good) {
         printf("%s/: %u files, which test a tiny bank; README.md shows how to put in your system\n"
                "next: cd %s && make test    (this finds the bank's bug)\n",
@@ -417,9 +442,9 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
     struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
     uint32_t language = 0;
     uint32_t service = 0;
+    uint32_t client = 0;
     bool with_sdk = false;
     const char *name = NULL;
-    const char *client = NULL;
     const char *value;
     int option;
 
@@ -434,12 +459,8 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
             return CLI_USAGE;
         } else if (option == NEW_SDK) {
             with_sdk = true;
-        } else if (option == NEW_CLIENT) {
-            if (strcmp(value, clients[0]) != 0 && strcmp(value, clients[1]) != 0) {
-                return cli_unknown("--client", value, clients);
-            }
-            client = value;
-        } else if ((option == NEW_SERVICE && !choose("--service", value, services, &service)) ||
+        } else if ((option == NEW_CLIENT && !choose("--client", value, clients, &client)) ||
+                   (option == NEW_SERVICE && !choose("--service", value, services, &service)) ||
                    (option == NEW_LANG && !choose("--lang", value, languages, &language))) {
             return CLI_USAGE;
         }
@@ -460,11 +481,14 @@ static int sim_new_main(const struct cli_command *command, int argc, char **argv
         cli_error("--service", "this option cannot be combined with --lang, --sdk or --client");
         return CLI_USAGE;
     }
-    if (client != NULL && (parse.given & (1u << NEW_LANG | 1u << NEW_SDK)) != 0) {
+    if (parse.given == 1u << NEW_CLIENT) {
+        return make_application_project(name, client);
+    }
+    if ((parse.given & 1u << NEW_CLIENT) != 0) {
         cli_error("--client", "this option cannot be combined with --lang or --sdk");
         return CLI_USAGE;
     }
-    return make_project(name, language, with_sdk, client);
+    return make_protocol_project(name, language, with_sdk);
 }
 
 const struct cli_command cli_sim_new = {

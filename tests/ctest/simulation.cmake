@@ -281,7 +281,7 @@ programs_test(printed simulation 10 printed.py)
 programs_test(systems.sizes simulation 1 databases.py sizes)
 programs_test(maelstrom simulation 15 maelstrom.py correct wrong names services traffic options pipes json_values latencies
               shapes nemeses rings histories SLOW 5 worlds)
-programs_test(starter install 40 starters.py redirection kazoo)
+programs_test(starter install 40 starters.py skeleton redirection kazoo)
 programs_test(starter.servers install 25 starters.py servers padding scripts)
 programs_test(replay programs 60 kernel.py racy_c racy_java racy_go racy_python LONG)
 programs_test(network.random programs 120 network.py random_calls LONG)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Uses the starters for programs with a copy of the installed files, as a user without privileges.
 
-usage: starters.py PROGRAM [kazoo|curator|servers|padding|scripts|loop]
+usage: starters.py PROGRAM [CHECK...]
 """
 import importlib.util
 import os
@@ -51,7 +51,9 @@ def install(client):
     home = Path.cwd()
     (home / 'prefix/bin').mkdir(parents=True, exist_ok=True)
     shutil.copy(PROGRAM, home / 'prefix/bin/terrarium')
-    shutil.copytree(f'{ROOT}/examples/lease/{client}', home / 'prefix/share/terrarium/new' / client)
+    for template in client, 'servers':  # the latter has the files that the starters share
+        shutil.copytree(f'{ROOT}/examples/lease/{template}', home / 'prefix/share/terrarium/new' / template,
+                        dirs_exist_ok=True)
     home.chmod(0o755)
     os.mkdir(client)
     os.chmod(client, 0o777)
@@ -82,6 +84,7 @@ def follow(client, app, worlds):
         lines = [line for line in saved.read_text().splitlines() if not line.startswith('#')]
         print(f'{client}: it is found and shrunk to {len(lines)} lines in {seconds:.0f} CPU seconds')
         check(len(lines) <= 10 and Path('worker/found/bug.svg').exists(), lines)
+        expect_text('the fix', shell('cd worker && make -s replay')[0], r'passed \d+ nearby worlds')
 
 
 def redirection():
@@ -92,6 +95,22 @@ def redirection():
     os.chdir(home)
     shutil.rmtree('kazoo')
     shutil.rmtree('prefix')
+
+
+def skeleton():
+    """Each starter for unmodified programs keeps its findings, replays them, and has a README and a CI job."""
+    for name, words, package in (('a', '--client kazoo', 'python3-kazoo'), ('b', '--client curator', 'libcurator'),
+                                 ('c', '--service kv', 'python3'), ('d', '--service tests', 'python3')):
+        execute(PROGRAM, 'sim', 'new', name, *words.split())
+        execute('git', 'init', '-q', name)
+        check('sim run found' not in execute('make', '-nC', name, 'test'), f'{words} replays an empty folder')
+        Path(name, 'found').mkdir()
+        Path(name, 'found/saved.scn').touch()
+        execute('git', '-C', name, 'check-ignore', 'found/saved.scn', code=1)
+        expect_text(words, execute('make', '-nC', name, 'test', 'SEED=7', 'BUDGET=9m'),
+                    r'(?s)sim run found .*--seeds 7\.\. --budget 9m .*--save found')
+        expect_text(words, Path(name, '.github/workflows/terrarium.yml').read_text(), f'- run: .*{package}')
+        expect_text(words, Path(name, 'README.md').read_text(), 'make replay')
 
 
 def kazoo():
@@ -157,7 +176,6 @@ def scripts():
     os.mkdir('scripts')
     os.chdir('scripts')
     install('tests')
-    shutil.copytree(f'{ROOT}/examples/lease/servers', '../prefix/share/terrarium/new/servers')  # for the Makefile
     output, _ = shell('terrarium sim new bank --service tests && make -C bank smoke')
     expect_text('the set-up', output, 'test commands: 4 of 4 have succeeded')
     bug = 'violates test-command: .*check_total.sh: error: the accounts have N in all'
@@ -193,4 +211,4 @@ def loop():
 
 with ENVIRONMENT:
     make_environment()
-    main([redirection, kazoo, curator, servers, padding, scripts, loop])
+    main([skeleton, redirection, kazoo, curator, servers, padding, scripts, loop])
