@@ -1,5 +1,5 @@
 # Searches a release of Apache ZooKeeper for lost writes and diverged servers (results/track-record.md).
-# It needs Java, Maven and python3-kazoo.
+# It needs Java, Maven, and a python3 with kazoo: pip install kazoo
 #   make search RELEASE=3.9.1      BUDGET and FLAGS go to `sim fuzz`
 #   make release RELEASE=3.4.11    only downloads releases/3.4.11/
 RELEASE ?= 3.9.1

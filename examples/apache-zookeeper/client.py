@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A set in ZooKeeper, with one znode for each element. Unlike an overwritten value, a lost znode stays lost."""
 import json
 import logging

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -IS
+#!/usr/bin/env python3
 """Moves etcd's leadership, and removes or adds a member, through its JSON gateway. Each action may be repeated.
 
 usage: operate.py transfer|remove|add SERVER SERVER,SERVER,...

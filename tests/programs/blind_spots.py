@@ -66,7 +66,8 @@ def plain_store():
 def logging_store(mutant='none'):
     if not Path('store').exists():
         execute('cc', '-O1', '-o', 'store', Path(ROOT, 'bench/search/systems/store.c'))
-    return f'node = ./store {{data}} {mutant}\nclient = "{ROOT}/bench/search/held-out/systems/client.py"\n'
+    client = Path(ROOT, 'bench/search/held-out/systems/client.py')
+    return f'node = ./store {{data}} {mutant}\nclient = {PYTHON} -IS "{client}"\n'
 
 
 def single_errors():

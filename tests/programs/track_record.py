@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from harness import LONG, PROGRAM, execute, main, objects, sim
+from harness import LONG, PROGRAM, PYTHON, execute, main, objects, sim
 from support.checks import ROOT, check, expect, expect_text
 from symptoms import DIVERGED, repeats_write, reported, reuses_revision, skips_transaction, skips_write, unless
 
@@ -44,7 +44,7 @@ class Bug:
 
     def command(self, release):
         make(self.system, 'release', release)
-        client = ['--program', f'client={self.scenario().with_name(self.client)}'] if self.client else []
+        client = ['--program', f'client={PYTHON} {self.scenario().with_name(self.client)}'] if self.client else []
         return ['run', self.scenario(), '--programs', RELEASES / self.system / release / f'{self.system}.programs',
                 *client, *self.options, '--json']
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The client of the written scenarios. It reads lines such as `put n1`, and calls the JSON gateway of that server."""
 import json
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -IS
+#!/usr/bin/env python3
 """The client of the servers around released libraries.
 
 It sends the lines `get KEY`, `put KEY VALUE` and `cas KEY NUMBER VALUE`. A value is a number, padded with dots.
