@@ -1,50 +1,14 @@
 /* title.c - the title of a failure, which identifies its group. */
 #include "sim/finding/finding.h"
 
-#include "base/array.h"
-#include "base/strings.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/support/demangle.h"
+#include "sim/support/portable.h"
 
-#define DELIMITERS " \"'`()[]<>=,;:"
 /* A cause is cut to about this length to make room for a guess. */
 #define CUT_FOR_GUESS (RUN_STORY_CAUSE_BYTES - sizeof(OUTPUT_LOST_SYNC) - 8)
 
 /* ---- paths ---- */
-
-/* Other paths, such as those of a URL or of the simulated disk, are the same everywhere. */
-static bool depends_on_machine(struct span path)
-{
-    static const char *const places[] = {"/home/",    "/root/",   "/Users/", "/tmp/",
-                                         "/var/tmp/", "/mnt/",    "/opt/",   "/srv/",
-                                         "/build/",   "/builds/", "/nix/",   "/workspace/"};
-    static const char *const sources[] = {".c",  ".h",  ".cc", ".cpp", ".hpp", ".rs",  ".go", ".py",
-                                          ".js", ".ts", ".rb", ".sh",  ".zig", ".jar", ".so"};
-    bool depends = false;
-
-    for (size_t i = 0; i < ARRAY_COUNT(places); i++) {
-        depends = depends || span_has_prefix(path, places[i]);
-    }
-    for (size_t i = 0; i < ARRAY_COUNT(sources); i++) {
-        depends = depends || span_has_suffix(path, sources[i]);
-    }
-    return path.len > 0 && path.at[0] == '/' && depends;
-}
-
-/* Of such a path, only the name of the file stays. */
-static void put_portable(struct text *text, const char *words)
-{
-    while (*words != 0) {
-        const size_t len = strcspn(words, DELIMITERS);
-        size_t from = depends_on_machine(span_make(words, len)) ? len : 0;
-
-        while (from > 0 && words[from - 1] != '/') {
-            from--;
-        }
-        text_span(text, span_make(words + from, len - from + (words[len] != 0 ? 1 : 0)));
-        words += len + (words[len] != 0 ? 1 : 0);
-    }
-}
 
 static bool is_same_portable(const char *one, const char *other)
 {
@@ -52,9 +16,9 @@ static bool is_same_portable(const char *one, const char *other)
     struct text text;
 
     text_init(&text, buffers[0], sizeof(buffers[0]));
-    put_portable(&text, one);
+    portable_put(&text, span_text(one));
     text_init(&text, buffers[1], sizeof(buffers[1]));
-    put_portable(&text, other);
+    portable_put(&text, span_text(other));
     return strcmp(buffers[0], buffers[1]) == 0;
 }
 
@@ -82,7 +46,7 @@ const char *finding_put_title(const char *name, const struct run_story *story,
     text_init(&text, full, sizeof(full));
     put_parts(&text, name, story, frame);
     text_init(&text, title, FINDING_TITLE_BYTES);
-    put_portable(&text, full);
+    portable_put(&text, span_text(full));
     return title;
 }
 

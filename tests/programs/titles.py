@@ -108,6 +108,11 @@ def build_paths():
     expect_text('the title', sim(*words, *node, code=1), r'violates program-exit: fatal: log\.c: GET /api/orders')
     Path('known').write_text('program-exit: fatal: log.c')
     check('violates' not in sim(*words, '--known', 'known', *node, code=(2, 3)), 'the entry does not match')
+    source = '/home/ann/' + 'folder/' * 16 + 'state.rs'
+    panic = f"thread 'main' panicked at {source}:6:1:\nassertion failed: after >= before"
+    node = shell(f'sleep 1; echo "{panic}" >&2; kill -ABRT $$')
+    expect_text('a long path', sim(*words, *node, code=1),
+                r'violates .* state\.rs:N: assertion failed: after >= before \(top frame: state\.rs:6:1\)')
 
 
 def unreliable_network():

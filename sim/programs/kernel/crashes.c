@@ -6,6 +6,7 @@
 
 #include "base/minmax.h"
 #include "sim/programs/layer/layer.h"
+#include "sim/support/portable.h"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -45,7 +46,7 @@ static void errors_end_line(struct kernel *kernel, struct process *process)
     errors->len = 0;
     if (errors->in_trace || symptom_begins_trace(line)) {
         text_init(&text, errors->frame, sizeof(errors->frame));
-        text_span(&text, symptom_frame(line));
+        portable_put(&text, symptom_frame(line));
         errors->in_trace = text.len == 0;
     }
     if (symptom > errors->symptom || (symptom == errors->symptom && symptom != SYMPTOM_NONE)) {

@@ -9,6 +9,7 @@
 #include "sim/runner/evidence/runner_clues.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/scenario/date.h"
+#include "sim/support/portable.h"
 #include "sim/support/protocol_traits.h"
 #include "sim/world/program.h"
 
@@ -334,11 +335,15 @@ void guest_explain_outage(struct guest_run *run, const struct guest_outage *outa
 
 void run_put_cause(const char *words, char cause[RUN_STORY_CAUSE_BYTES])
 {
+    char portable[RUN_STORY_TEXT_BYTES];
     char buffer[RUN_STORY_TEXT_BYTES];
     struct text text;
 
+    /* Otherwise the length of a path would decide how much of the message fits. */
+    text_init(&text, portable, sizeof(portable));
+    portable_put(&text, span_text(words));
     text_init(&text, buffer, sizeof(buffer));
-    symptom_put_without_numbers(span_text(words), &text);
+    symptom_put_without_numbers(span_text(portable), &text);
     text_init(&text, cause, RUN_STORY_CAUSE_BYTES);
     run_put_printable(span_text(buffer), &text);
 }
