@@ -48,7 +48,7 @@ if [ "${3:-}" = tests ]; then
     copy jars -f "$pom" -DexcludeArtifactIds=jmockit || give_up "what the tests of ZooKeeper $version run with"
     junit=$(basename jars/junit-jupiter-api-*.jar .jar)
     add "org.junit.vintage:junit-vintage-engine:${junit#junit-jupiter-api-}"
-    add org.javassist:javassist:3.30.2-GA
+    add org.javassist:javassist:3.33.0-GA
     add "org.apache.zookeeper:zookeeper:$version:jar:tests"
 else
     copy jars -f "$pom" -DincludeScope=compile \
