@@ -59,7 +59,7 @@ class Bug:
             run = str(findings), Path('kept/output.log').read_text(errors='replace')
             failures += [bug for bug in BUGS if bug.system == self.system and bug.symptom(*run)] == [self]
         if self.fixed:
-            sim(*self.command(self.fixed), '--seeds', f'1..{last}')
+            sim(*self.command(self.fixed), '--strict', '--seeds', f'1..{last}')
         print(f'{self.__name__}: {self.old} fails with {failures} of the seeds 1..{last}')
 
 
