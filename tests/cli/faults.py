@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Tests the tables of faults against the manual, and `--omit VERB` against random worlds.
 
-usage: faults.py BUILD [--write]; --write only updates the table of kinds in docs/simulate/fuzzing.md.
+usage: faults.py BUILD [--short|--write]
+--short tests only one kind of world. --write only updates the table of kinds in docs/simulate/fuzzing.md.
 """
 import collections
 import functools
@@ -72,7 +73,8 @@ verify(written == with_kinds(written), 'the table of kinds is outdated; run this
 page = Path(ROOT, 'docs/reference/scenario-language.md').read_text(encoding='utf-8')
 verify(f'---|\n{TABLE}\n' in page, 'the table of faults should be:\n' + TABLE)
 verify('"delay"' in fuzz((), 1, ['dealy']).stderr, 'a misspelt verb is not suggested')
-check_omit((), THEMES)
 check_omit(('--guest', 'paxos'))
-check_omit(('--guest', 'paxos', '--profile', 'damage'))
+if '--short' not in sys.argv:
+    check_omit((), THEMES)
+    check_omit(('--guest', 'paxos', '--profile', 'damage'))
 finish()

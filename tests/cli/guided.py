@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests `sim fuzz --guided`: that it learns, repeats, keeps its findings, and treats corpus directories with care.
 
-usage: guided.py PROGRAM counted|plain, where `counted` means that the build has terrarium-guided
+usage: guided.py PROGRAM counted|plain, where `counted` means that the build has terrarium-guided. That form also has the slow test of learning.
 """
 import json
 import os
@@ -201,7 +201,8 @@ def counts_edges():
 with tempfile.TemporaryDirectory() as work:
     os.chdir(work)
     Path('lock.py').write_text(GUEST)
-    for part in (learns, keeps_findings, survives_an_unwritable_directory, needs_time_for_its_corpus, repeats, distrusts_files,
+    slow = (learns,) if sys.argv[2:] == ['counted'] else ()
+    for part in (*slow, keeps_findings, survives_an_unwritable_directory, needs_time_for_its_corpus, repeats, distrusts_files,
                  exit_codes, counts_edges):
         part()
 finish()
