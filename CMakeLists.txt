@@ -29,7 +29,7 @@ option(TERRARIUM_JEMALLOC "link the program with jemalloc if it is installed" ON
 set(TERRARIUM_WERROR OFF CACHE STRING "treat warnings as errors: ON, OFF, or AUTO (only with the compilers of CI), as the presets do")
 option(TERRARIUM_LEAN "compile each file once: leave out the WebAssembly module and terrarium-guided" OFF)
 # With the sanitizers, optimisation takes three quarters of the compile time, and pays only for the hottest code.
-set(TERRARIUM_OPTIMISED "" CACHE STRING "the folders that an unoptimised build compiles with -O1")
+set(TERRARIUM_OPTIMISED "" CACHE STRING "the folders to compile with -O1, whatever the build type")
 option(TERRARIUM_TESTS "build the tests (requires libcheck) and benchmarks" ON)
 
 # Without its depend mode, ccache preprocesses each new file twice, which makes a first build a quarter slower.
