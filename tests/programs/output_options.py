@@ -44,6 +44,7 @@ OUTPUTS = {
 }
 OTHER_OPTIONS = ('seed seeds nearby known jobs simulator strict no-strict live against tolerance program programs '
                  'program-memory accept-unsupported check release guest pipe').split()
+SEARCH_OPTIONS = 'budget', 'findings', 'save'  # they need a range of seeds, so tests/cli/searches.py has them
 
 
 def is_refused(kind, name):
@@ -84,7 +85,7 @@ def combine(choose, verdicts):
 def listed():
     options = set(re.findall(r'(?m)^  (?:-\w, )?--([\w-]+)', sim('run', '--help-all')))
     tested = re.findall(r'--([\w-]+)', ' '.join(words for words, _, _ in OUTPUTS.values()))
-    expect('options that this test does not know', options - {*tested, *OTHER_OPTIONS}, set())
+    expect('options that this test does not know', options - {*tested, *OTHER_OPTIONS, *SEARCH_OPTIONS}, set())
 
 
 def together():
