@@ -27,7 +27,7 @@ set(TERRARIUM_PROFILE "" CACHE PATH "where it is recorded how the program runs (
 option(TERRARIUM_RECORD "record that" OFF)
 option(TERRARIUM_JEMALLOC "link the program with jemalloc if it is installed" ON)
 set(TERRARIUM_WERROR OFF CACHE STRING "treat warnings as errors: ON, OFF, or AUTO (only with the compilers of CI), as the presets do")
-option(TERRARIUM_LEAN "compile each file once: leave out the WebAssembly module and terrarium-guided" OFF)
+option(TERRARIUM_LEAN "compile each file once: leave out the WebAssembly module" OFF)
 # With the sanitizers, optimisation takes three quarters of the compile time, and pays only for the hottest code.
 set(TERRARIUM_OPTIMISED "" CACHE STRING "the folders to compile with -O1, whatever the build type")
 option(TERRARIUM_TESTS "build the tests (requires libcheck) and benchmarks" ON)
@@ -87,7 +87,7 @@ terrarium_library(tree tree)
 file(GLOB protocol_folders LIST_DIRECTORIES true CONFIGURE_DEPENDS protocol/*)
 list(FILTER protocol_folders EXCLUDE REGEX "/(lines|[^/]*\\.[a-z]+)$")
 terrarium_library(protocol protocol ${protocol_folders})
-terrarium_library(lines protocol/lines) # apart, because coverage and guided search measure `protocol` as the server
+terrarium_library(lines protocol/lines) # apart, because coverage measures `protocol` as the server
 terrarium_library(command command)
 include(folders)
 terrarium_library(sim ${sim_folders})
@@ -130,7 +130,6 @@ if(TERRARIUM_PAGE_SIMULATOR)
 endif()
 target_include_directories(view_module PRIVATE ${CMAKE_SOURCE_DIR})
 add_subdirectory(cli)
-include(guided)
 add_subdirectory(client)
 include(simulator)
 if(CMAKE_GENERATOR MATCHES "Makefiles" AND TARGET browser) # there two targets would make the module at once

@@ -2,7 +2,7 @@
 set(sim_world_folders sim/support sim/world sim/world/disk sim/world/tcp sim/programs sim/layers sim/scenario sim/runner sim/runner/faults
     sim/runner/byzantine sim/runner/evidence sim/runner/lines sim/runner/review sim/runner/play sim/programs/layer
     sim/history sim/service sim/templates sim/search/random sim/report/view)
-set(sim_folders ${sim_world_folders} sim/cluster sim/pipe sim/finding sim/search/nearby sim/search/shrink sim/search/likely sim/search/explore sim/search/guided
+set(sim_folders ${sim_world_folders} sim/cluster sim/pipe sim/finding sim/search/nearby sim/search/shrink sim/search/likely sim/search/explore
     sim/report/plot)
 # The commands, which start processes and print.
 set(sim_command_folders sim/inspect sim/load sim/search sim/report sim/finding/file sim/source/seeds sim/source/nearby

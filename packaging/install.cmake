@@ -39,7 +39,7 @@ add_custom_command(OUTPUT ${pages}/README.md
 add_custom_target(installed_pages DEPENDS ${pages}/README.md)
 install(DIRECTORY ${pages}/ DESTINATION share/doc/terrarium COMPONENT server)
 
-add_custom_target(installed ALL DEPENDS terrarium $<$<TARGET_EXISTS:terrarium_guided>:terrarium_guided> terrarium_archive terrarium_simulator installed_pages go_proxy $<$<TARGET_EXISTS:manual>:manual>)
+add_custom_target(installed ALL DEPENDS terrarium terrarium_archive terrarium_simulator installed_pages go_proxy $<$<TARGET_EXISTS:manual>:manual>)
 install(DIRECTORY ${manual}/ DESTINATION share/man/man1 COMPONENT server OPTIONAL FILES_MATCHING PATTERN "*.1.gz")
 
 # The tour is a static site. Building it runs the program, so builds for tests and for other machines leave it out.

@@ -19,7 +19,7 @@ add_library(test_mark STATIC mark.c)
 target_link_libraries(test_mark PRIVATE terrarium_check)
 
 # The targets that the presets build: the programs that the tests run, and the libFuzzer targets.
-add_custom_target(checks DEPENDS terrarium bench_server $<$<TARGET_EXISTS:terrarium_guided>:terrarium_guided>)
+add_custom_target(checks DEPENDS terrarium bench_server)
 add_custom_target(replays)
 add_dependencies(checks replays)
 add_custom_target(fuzzers)

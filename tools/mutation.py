@@ -103,7 +103,7 @@ def patched_files(patch: Path) -> list[str]:
     return sorted(set(re.findall(r"^--- a/(.*)", patch.read_text(), re.MULTILINE)))
 
 
-def build(patch: Path, to: Path, check_only: bool = False, guided: bool = False, target: str = "terrarium") -> Path:
+def build(patch: Path, to: Path, check_only: bool = False, target: str = "terrarium") -> Path:
     """Builds a mutant as tools/mutant_build describes, and returns its form of the program build/TARGET."""
     def require(condition: object, problem: str) -> None:
         if not condition:
@@ -133,17 +133,6 @@ def build(patch: Path, to: Path, check_only: bool = False, guided: bool = False,
         # The mutated objects come first, so the linker does not take the originals from the libraries.
         objects = " ".join(f"{at}/{file}.o" for file in files)
         run(command_of(target).replace(f" -o {target} ", f" -fno-lto -o {at}/{name} {objects} "), "does not link")
-        (to / "terrarium-guided").unlink(missing_ok=True)  # it may contain another mutant
-    if guided:
-        # Here the originals of tree/ and protocol/ are objects, so they are replaced in the link command.
-        objects = " ".join(f"{at}/{file}.o" for file in files if file.startswith("base/"))
-        link = command_of("terrarium-guided").replace(" -o terrarium-guided ", f" -o {at}/terrarium-guided {objects} ")
-        for file in (file for file in files if not file.startswith("base/")):
-            original = f"CMakeFiles/counted.dir/{file}.o"
-            run(f"{command_of(original).partition(' -MD ')[0]} -o {at}/{file}.counted.o -c {at}/{file}",
-                f"{file} does not compile with edge counters")
-            link = link.replace(f" {original} ", f" {at}/{file}.counted.o ")
-        run(link, "does not link with edge counters; build the target terrarium_guided first")
     return to / name
 
 

@@ -12,7 +12,6 @@
 #include "sim/report/junit.h"
 #include "sim/search/limits.h"
 #include "sim/search/stop.h"
-#include "sim/source/fuzz/guided.h"
 #include "sim/source/fuzz/random_search.h"
 #include "sim/source/random/calibrate.h"
 #include "sim/source/random/summary/html.h"
@@ -54,8 +53,6 @@ enum fuzz_option {
     FUZZ_STRICT,
     FUZZ_NO_STRICT,
     FUZZ_MERGE,
-    FUZZ_GUIDED,
-    FUZZ_CORPUS,
     FUZZ_JUNIT
 };
 static const struct cli_option fuzz_options[] = {
@@ -118,15 +115,7 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_STRICT] = STRICT_OPTION,
     [FUZZ_NO_STRICT] = NO_STRICT_OPTION,
     [FUZZ_MERGE] = {"merge", 0, NULL,
-                    "combine the --json summaries of shards in FILE...; run nothing\n"
-                    "(with --guided: merge and minimise the corpus directories DIR...)"},
-    [FUZZ_GUIDED] =
-        {"guided", 0, NULL,
-         "mutate the worlds that reach rare code and states (docs/simulate/fuzzing.md);\n"
-         "--seeds A..B then runs as many worlds as the range has seeds"},
-    [FUZZ_CORPUS] = {"corpus", 0, "DIR",
-                     "with --guided: start from the worlds in DIR, and add new ones to it; with\n"
-                     "--merge, write only a minimal set of the worlds of the given directories"},
+                    "combine the --json summaries of shards in FILE...; run nothing"},
     [FUZZ_JUNIT] = JUNIT_OPTION,
 };
 
@@ -179,9 +168,6 @@ static bool option_set(struct campaign_settings *settings, enum fuzz_option opti
         return take_seeds(settings, value);
     case FUZZ_SHARD:
         return campaign_shard_parse(value, &settings->shard);
-    case FUZZ_CORPUS:
-        settings->corpus = value;
-        return true;
     case FUZZ_FINDINGS:
     case FUZZ_KNOWN:
     case FUZZ_BUDGET:
@@ -192,7 +178,6 @@ static bool option_set(struct campaign_settings *settings, enum fuzz_option opti
     case FUZZ_NO_STRICT:
     case FUZZ_JUNIT:
         return search_limits_take(&settings->limits, &fuzz_options[option], value);
-    case FUZZ_GUIDED:
     case FUZZ_VIEW:
     case FUZZ_PLAIN:
     case FUZZ_PRINT:
@@ -219,7 +204,6 @@ static void flags_set(struct campaign_settings *settings, uint64_t given)
     settings->quiet = (given & OPTION(QUIET)) != 0;
     settings->ask.strict = settings->limits.strict && settings->ask.traits.has_commands;
     settings->merge = (given & OPTION(MERGE)) != 0;
-    settings->guided = (given & OPTION(GUIDED)) != 0;
     if ((given & OPTION(TABLE)) == 0) {
         settings->table =
             (settings->plain || settings->ask.traits.runs_are_costly) && settings->report == NULL
@@ -297,33 +281,6 @@ static void warn_worlds(const struct campaign_settings *settings, uint64_t given
     }
 }
 
-/* False if --guided and --corpus do not fit the other options. */
-static bool guided_check(const struct campaign_settings *settings, uint64_t given)
-{
-    const uint64_t refused =
-        OPTION(ENUMERATE) | OPTION(REPORT) | OPTION(PRINT) | OPTION(TIMELINE) | OPTION(KNOWN);
-
-    if (settings->corpus != NULL && !settings->guided) {
-        cli_error("--corpus", "this option requires --guided");
-        return false;
-    }
-    if (settings->guided && (given & refused) != 0) {
-        fprintf(cli_message(), "--%s: this option cannot be combined with --guided\n",
-                fuzz_options[__builtin_ctzll(given & refused)].name);
-        return false;
-    }
-    if (settings->guided && settings->merge &&
-        (settings->corpus == NULL || settings->file_count == 0)) {
-        cli_error("--merge", "with --guided, expected --corpus OUT and the directories to merge");
-        return false;
-    }
-    if (settings->guided && !settings->merge && settings->file_count > 0) {
-        cli_error(settings->files[0], "name a corpus directory with --corpus (see --help-all)");
-        return false;
-    }
-    return true;
-}
-
 /* An invalid world is reported when it runs. */
 static bool worlds_use_programs(const struct world_options *asked)
 {
@@ -356,7 +313,7 @@ static bool worlds_use_programs(const struct world_options *asked)
 /* False if the command cannot run. */
 static bool settings_check(struct campaign_settings *settings, uint64_t given)
 {
-    if (settings->merge && !settings->guided) {
+    if (settings->merge) {
         note_ignored(given & ~(OPTION(MERGE) | OPTION(JSON) | OPTION(PROBES) | OPTION(QUIET) |
                                OPTION(STRICT) | OPTION(NO_STRICT) | OPTION(JUNIT)),
                      "this option has no effect with --merge, which runs nothing");
@@ -385,11 +342,6 @@ static bool settings_check(struct campaign_settings *settings, uint64_t given)
                      settings->timeline
                          ? "this option has no effect with --timeline"
                          : "this option has no effect with --print, which runs nothing");
-    } else if (settings->guided) {
-        note_ignored(given & (OPTION(PLAIN) | OPTION(TABLE) | OPTION(PROBES)),
-                     "this option has no effect with --guided");
-        note_ignored(settings->merge ? given & (OPTION(SEEDS) | OPTION(SHARD)) : 0,
-                     "this option has no effect with --merge, which generates no worlds");
     }
     if (settings->seeds != NULL && !settings->print) {
         cli_seeds_warn_if_single(settings->seeds);
@@ -450,11 +402,9 @@ static bool guest_options_set(struct campaign_settings *settings, const struct d
         }
     }
     settings->profile = campaign_generator()->profiles[settings->ask.profile];
-    if (settings->ask.traits.has_commands &&
-        (settings->guided || (!protocol_traits_of(campaign_guest()).tests_clients &&
-                              !layers_have(campaign_guest(), LAYER_CLUSTER)))) {
-        cli_error("--program", "this option requires the cluster zookeeper, programs or maelstrom, "
-                               "and cannot be combined with --guided");
+    if (settings->ask.traits.has_commands && !protocol_traits_of(campaign_guest()).tests_clients &&
+        !layers_have(campaign_guest(), LAYER_CLUSTER)) {
+        cli_error("--program", "this option requires the cluster zookeeper, programs or maelstrom");
         return false;
     }
     if (settings->ask.traits.messages_are_opaque &&
@@ -516,9 +466,7 @@ static int settings_parse(const struct cli_command *command, int argc, char **ar
     }
     settings->ask.traits = cli_traits();
     flags_set(settings, parse.given);
-    if (!choose_guest(settings) || !guest_options_set(settings, deferred) ||
-        !guided_check(settings, parse.given) ||
-        (settings->guided && !guided_program_enter(argc, argv))) {
+    if (!choose_guest(settings) || !guest_options_set(settings, deferred)) {
         return CLI_USAGE;
     }
     if (settings->limits.junit != NULL && !junit_begin(settings->limits.junit, command->name)) {
@@ -597,12 +545,8 @@ static int sim_fuzz_main(const struct cli_command *command, int argc, char **arg
         settings.omit = settings.ask.omit;
         settings.ask.omit = random_omit_stronger(settings.ask.guest, settings.omit);
         settings.ask = campaign_only(&settings.ask, settings.only);
-        /* Minimising a corpus reports its findings, but is no test that owes evidence. */
-        settings.limits.strict = settings.limits.strict && !(settings.guided && settings.merge);
         stop_catch();
-        result = settings.guided  ? guided_campaign(&settings)
-                 : settings.merge ? campaign_merge(&settings)
-                                  : run_seeds(&settings);
+        result = settings.merge ? campaign_merge(&settings) : run_seeds(&settings);
     }
     free(settings.files);
     scenario_drop((struct scenario *)(uintptr_t)settings.ask.base);
@@ -689,10 +633,7 @@ const struct cli_command cli_sim_fuzz = {
              "[--save DIR [--view]]\n"
              "       terrarium sim fuzz FILE.scn --programs FILE [--save DIR]\n"
              "       terrarium sim fuzz [CHECKS.scn] --program NAME=COMMAND [--save DIR]\n"
-             "       terrarium sim fuzz --merge FILE...\n"
-             "       terrarium sim fuzz --guided [--corpus DIR] [--seeds A..B] [--budget 60s] "
-             "[--save DIR]\n"
-             "       terrarium sim fuzz --guided --merge --corpus OUT DIR...",
+             "       terrarium sim fuzz --merge FILE...",
     .summary =
         "Runs randomly generated simulations with fault injection and all checks enabled.\n"
         "Each seed generates one world: a cluster with its workload and faults. A finding "
@@ -731,7 +672,6 @@ const struct cli_command cli_sim_fuzz = {
         (const struct cli_topic[]){
             {"Byzantine faults (docs/simulate/bft.md)",
              OPTION(FAULTY) | OPTION(ONLY) | OPTION(ENUMERATE) | OPTION(TABLE) | OPTION(REPORT)},
-            {"guided search (docs/simulate/fuzzing.md)", OPTION(GUIDED) | OPTION(CORPUS)},
             {"many machines (docs/simulate/fuzzing.md)", OPTION(SHARD) | OPTION(MERGE)},
             {0}},
     .help_protocol = help_protocol,

@@ -117,10 +117,9 @@ struct run {
 #define X(name) struct run_##name *name;
     RUN_STRUCT_MAP(X)
 #undef X
-    struct run_rounds *rounds;        /* NULL without `round`, `twin` and `byz` lines */
-    struct run_decisions *decisions;  /* NULL unless the run follows them */
-    struct run_situation *situations; /* NULL without options.states */
-    struct run_attack_log *attack;    /* NULL until it has an entry */
+    struct run_rounds *rounds;       /* NULL without `round`, `twin` and `byz` lines */
+    struct run_decisions *decisions; /* NULL unless the run follows them */
+    struct run_attack_log *attack;   /* NULL until it has an entry */
 };
 
 static inline struct run *run_of(const struct guest_run *guest_run)

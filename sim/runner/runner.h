@@ -19,7 +19,6 @@
 #define RUN_NOOPS_MAX 64u
 #define RUN_CHECKER   "checker" /* the name of a finding of run_checker (inspect.h) */
 #define RUN_EXITED    "exited"  /* the code of a warning about a process that has ended */
-#define RUN_STATES    32768u    /* abstract states are hashed to so many numbers */
 
 /* The codes of the runner's own timeline lines; see sim/report/view/README.md. */
 #define RUN_CODE_FAULT     "sim.fault"
@@ -91,8 +90,6 @@ struct run_options {
     /* If not NULL, GUEST_PROCESS_MAX digests of what each process did: its trace events and the
      * fates of its operations, without their times and order. */
     uint64_t *conduct;
-    /* If not NULL, RUN_STATES flags that the run sets for the abstract states that it reaches. */
-    uint8_t *states;
     /* The run is one world of a search. It then reports only the warnings of its guest, and the
      * open obligations of the user's programs and options, and of the lines of `base`. */
     bool generated;

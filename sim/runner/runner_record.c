@@ -1,6 +1,5 @@
 #include "sim/runner/runner_record.h"
 
-#include "sim/runner/runner_states.h"
 #include "sim/support/excerpt.h"
 
 struct run_recorder {
@@ -96,7 +95,6 @@ void run_record_state(struct run *run, uint32_t process, uint32_t state)
     struct run_record *record = &run->recorder->record;
     uint64_t now = sim_now(run->sim);
 
-    run_states_change(run, process, state);
     keep_change(run, (struct run_change){now, process, SIM_NONE, .state = state});
     if (run->options.viewer != NULL && run->options.viewer->state != NULL) {
         run->options.viewer->state(run->options.viewer->context, process, state);

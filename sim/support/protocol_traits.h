@@ -8,7 +8,6 @@
 struct protocol_traits {
     bool is_default;        /* the commands and their help assume it, and its code is trusted */
     bool has_own_generator; /* with its own profiles, and no template */
-    bool has_edge_counters; /* in terrarium-guided */
     bool has_sessions;      /* it knows whether a client has connected */
     bool tests_clients;     /* they can be applications, whose failures are findings */
     bool reports_elections; /* so no service is needed to measure a failover */
@@ -22,7 +21,6 @@ static inline struct protocol_traits protocol_traits_of(const struct guest *gues
     const struct protocol_traits zookeeper = {
         .is_default = true,
         .has_own_generator = true,
-        .has_edge_counters = true,
         .has_sessions = true,
         .tests_clients = true,
         .reports_elections = true,

@@ -79,7 +79,6 @@ COMMANDS = (
     ("fuzz", 0, "fuzz -j1 --guest twophase --with forget=vote --profile crash --seeds 1..200 --plain "
                 "--known known.txt"),
     ("fuzz", 3, "fuzz -j1 search.scn --program 'node=sh node.sh started' --seeds 1..2 --plain"),
-    ("guided", 1, "fuzz -j1 --guided --guest twophase --with forget=vote --profile crash --seeds 1..999 --findings 1"),
     ("mutants", 0, "mutants --guest twophase --profile crash"),
     ("check", 1, "check forged.jsonl"),
     ("check-service", 1, "check stale.jsonl"),

@@ -78,10 +78,6 @@ def fuzz(system):
     return f'fuzz --profile crash --plain {system.worlds} {system.options}'
 
 
-def guided(system):
-    return f'fuzz --guided --profile crash {system.worlds} {system.options}'
-
-
 def explore(system):
     return f'explore {system.name}.scn {system.points} {system.options}'
 
@@ -202,13 +198,7 @@ def a_finding_is_printed_before_its_analysis(_):
 BEHAVIOURS = (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_counted, a_finding_is_shrunk_and_replays,
               only_a_complete_fix_is_confirmed, ctrl_c_leaves_a_summary,
               the_death_of_a_worker_is_a_finding, the_jobs_do_not_change_the_findings, json_names_the_saved_file)
-# What each search lacks. These cells must fail, so that the table stays true.
-GAPS = {
-    fuzz: (),
-    guided: (two_bugs_of_one_check_are_two_findings, a_known_finding_is_only_counted, only_a_complete_fix_is_confirmed),
-    explore: (),
-    seeds: (),
-}
+SEARCHES = (fuzz, explore, seeds)
 
 
 def run_cell(behaviour, search):
@@ -219,15 +209,12 @@ def run_cell(behaviour, search):
             Path(name).write_text(text)
         try:
             behaviour(search)
-            if behaviour in GAPS[search]:
-                complain(f'{search.__name__}: {behaviour.__name__}: this cell passes; remove it from GAPS')
         except Failure as failure:
-            if behaviour not in GAPS[search]:
-                complain(f'{search.__name__}: {behaviour.__name__}: {failure}')
+            complain(f'{search.__name__}: {behaviour.__name__}: {failure}')
         os.chdir('/')
 
 
-for row in GAPS:
+for row in SEARCHES:
     for column in BEHAVIOURS:
         run_cell(column, row)
 # The other searches have such tests of their own.

@@ -121,7 +121,7 @@ def broken_guests():
     for bug, code, explored in [('', 0, 0), ('never decides', 1, 2), ('disagrees', 1, 2), ('disagrees on disk', 1, 2),
                                 ('disagrees silently', 2, 2), ('raises', 70, 2), ('exits', 70, 2),
                                 ('one halts', 2, 2), ('leaks', 2, 2)]:
-        for words in [f'run {file}', f'run {file} --seeds 1..3', f'fuzz --plain {worlds}', f'fuzz --guided {worlds}']:
+        for words in [f'run {file}', f'run {file} --seeds 1..3', f'fuzz --plain {worlds}']:
             expect(f'{words} --strict {PYTHON}', code, bug=bug)
         expect(f'explore {file} --faults pause --for 100ms --strict {PYTHON}', explored, bug=bug)
     expect(f'fuzz --plain {worlds} --strict {PYTHON}', 1, 'no fault explains', 'halts')
@@ -156,7 +156,7 @@ def crashes_are_findings():
     subprocess.run([os.environ.get('CC', 'cc'), '-w', '-shared', '-fPIC', f'-I{SOURCE}', f'-I{folder}', 'lease.c',
                     folder / 'lease_guest.c', '-o', 'lease.so'], check=True)
     for bug in ['segmentation fault', 'abort']:
-        for search in ['-j 1', '-j2', '--guided']:
+        for search in ['-j 1', '-j2']:
             found = Path(tempfile.mkdtemp(dir='.'))
             done = expect(f'fuzz --guest ./lease.so --seeds 1..40 --findings 1 {search} --save {found}', 70, bug=bug)
             saved = sorted(found.glob('*.scn'))

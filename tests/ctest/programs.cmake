@@ -72,7 +72,6 @@ program_test(cli.services fast 10 memory COMMAND ${python} tests/services/servic
 program_test(cli.campaigns fast 10 memory COMMAND ${python} tests/cli/campaigns.py ${program})
 program_test(cli.verdicts fast 15 - COMMAND ${python} tests/cli/verdicts.py ${program} ${source})
 program_test(cli.membership fast 2 - COMMAND ${python} tests/cli/membership.py ${program} ${source})
-program_test(cli.guided fast 4 memory COMMAND ${python} tests/cli/guided.py ${program} plain)
 program_test(cli.explore fast 10 memory COMMAND ${python} tests/cli/explore.py ${program})
 program_test(cli.searches simulation 5 - COMMAND ${python} tests/cli/searches.py ${program})
 program_test(cli.twins fast 5 memory COMMAND ${python} tests/cli/twins.py ${program})

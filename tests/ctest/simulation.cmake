@@ -86,7 +86,6 @@ terrarium_test(long.clang.scenarios.first long 200 NEEDS build.clang COMMAND ${s
 terrarium_test(long.clang.scenarios.rest long 1300 NEEDS build.clang COMMAND ${same} build-clang/terrarium --group runs --seeds 41..300)
 terrarium_test(shipped.scenarios shipped 100 NEEDS build.shipped COMMAND ${same} build-shipped/terrarium --group runs --seeds 1..40)
 terrarium_test(long.shipped.scenarios long 700 NEEDS build.shipped COMMAND ${same} build-shipped/terrarium --group runs --seeds 41..300)
-terrarium_test(shipped.guided shipped 20 NEEDS build.shipped COMMAND ${python} tests/cli/guided.py build-shipped/terrarium counted)
 
 # --- the long forms of unit and command-line tests ---
 terrarium_test(long.unit.history long 60 COMMAND ${long} CK_RUN_SUITE=history build/tests/test_sim)

@@ -72,7 +72,7 @@ has_simulator() {
     run 'terrarium sim run failover/after_quorum_logged --quiet
     printf "cluster libraft\nrun 1s\n" >/tmp/raft.scn
     terrarium sim run /tmp/raft.scn --quiet
-    terrarium sim fuzz --guided --strict --profile quiet --seeds 1..2 | grep "^reached [0-9]* edges"' || fail "the simulator does not work $1"
+    terrarium sim fuzz --profile quiet --seeds 1..2 --quiet' || fail "the simulator does not work $1"
 }
 echo '== with the simulator'
 run "$apt install /terrarium.deb" >"$work/log" || fail "it cannot be installed: $(tail "$work/log")"

@@ -31,10 +31,9 @@ for page in README.md CHANGELOG.md sdk/pipe.md $(find docs protocol results sim 
     done <"$work/links"
 done
 
-# --- the web pages of the installed program and the tour; guided search finds its instrumented program ---
+# --- the web pages of the installed program and the tour ---
 if [ -n "$whole" ]; then
     tests/packaging/pages.sh "$prefix" || complain 'the web pages'
-    "$prefix/bin/terrarium" sim fuzz --guided --strict --profile quiet --seeds 1..2 | grep -q '^reached [0-9]* edges' || complain 'guided search has no edges'
 fi
 
 for tool in man mandoc zsh; do

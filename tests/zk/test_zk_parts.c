@@ -28,32 +28,25 @@ START_TEST(a_stream_depends_on_the_name_and_not_on_the_row)
 
     ck_assert_uint_eq(stream_of(before, 0, 0, 0), stream_of(after, 2, 0, 0));
     ck_assert_uint_ne(stream_of(before, 0, 0, 0), stream_of(after, 0, 0, 0));
-    ck_assert_uint_eq(stream_of(before, 1, 0, 0), random_part_stream(&after[1]));
+    ck_assert_uint_eq(stream_of(before, 1, 0, 0), stream_of(after, 1, 0, 0));
 }
 END_TEST
 
 START_TEST(each_variant_and_item_has_a_stream_of_its_own)
 {
-    const struct random_part parts[] = {{.name = "a", .variants = 300, .items = RANDOM_ITEMS_MAX},
-                                        {.name = "b", .items = 1}};
+    const struct random_part parts[] = {{.name = "a", .variants = 300, .items = RANDOM_ITEMS_MAX}};
     uint64_t last = 0;
 
     for (uint64_t variant = 0; variant < parts[0].variants; variant++) {
-        const uint64_t family = random_part_family(stream_of(parts, 0, variant, 0));
-
-        ck_assert_uint_ne(family, random_part_family(last));
         for (uint64_t item = 0; item <= parts[0].items; item++) {
             const uint64_t stream = stream_of(parts, 0, variant, item);
 
-            if (stream <= last || random_part_family(stream) != family ||
-                random_part_is_main(stream)) {
+            if (stream <= last) {
                 ck_abort_msg("item %d of variant %d", (int)item, (int)variant);
             }
             last = stream;
         }
     }
-    ck_assert(random_part_is_main(stream_of(parts, 1, 0, 0)));
-    ck_assert(!random_part_is_main(stream_of(parts, 1, 0, 1)));
 }
 END_TEST
 
@@ -102,9 +95,8 @@ static void count_pairs(struct world_options ask, enum random_part_streams strea
     memset(pairs, 0, sizeof(*pairs));
     for (ask.seed = 1; ask.seed <= SEEDS; ask.seed++) {
         struct random_part_audit audit = {.streams = streams};
-        const struct draws_script script = {.base = ask.seed, .audit = &audit};
 
-        ask.script = &script;
+        ask.audit = &audit;
         random_write(&ask, &text);
         count_world(pairs, random_generator_of(ask.guest)->kinds_of(&ask), audit.written);
     }

@@ -5,7 +5,6 @@
 #include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/faults/faults_in.h"
 #include "sim/runner/runner_record.h"
-#include "sim/runner/runner_states.h"
 #include "sim/world/twin.h"
 
 void run_tell_fault(struct run *run, uint32_t process, const char *code, const char *values,
@@ -28,7 +27,6 @@ void run_put_value(struct text *values, const char *name, struct span value)
 
 static void notify(struct run *run, uint32_t process, const char *word)
 {
-    run_states_fault(run, process, word);
     if (run->scenario->guest->fault != NULL && !sim_is_twin(run->sim, process)) {
         run->scenario->guest->fault(run->guest_run, process, word);
     }

@@ -22,7 +22,6 @@
 #include "sim/runner/review/runner_story.h"
 #include "sim/runner/runner_hooks.h"
 #include "sim/runner/runner_record.h"
-#include "sim/runner/runner_states.h"
 #include "sim/world/abandon.h"
 #include "sim/world/foresee.h"
 #include "sim/world/misuse.h"
@@ -408,7 +407,6 @@ bool run_begin(struct run *run, const struct run_options *options, struct run_re
     }
     run_inspect_begin(run);
     run_claim_begin(run);
-    run_states_begin(run);
     start_all(run);
     run_warmup_begin(run);
     return true;

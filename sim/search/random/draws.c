@@ -5,37 +5,8 @@
 #include "base/strings.h"
 #include "base/text.h"
 
-static uint64_t draws_below_scripted(struct draws *draws, uint64_t bound)
-{
-    const struct draws_script *script = draws->script;
-    struct draws_choice choice = {
-        .stream = draws->stream, .bound = bound, .nth = (uint32_t)draws->nth, .edit = UINT32_MAX};
-    struct draws_edit last = {.value = script->base, .tail = true};
-
-    for (uint32_t i = 0; i < script->edit_count; i++) {
-        const struct draws_edit *edit = &script->edits[i];
-
-        if (edit->stream == draws->stream &&
-            (edit->tail ? edit->nth <= draws->nth : edit->nth == draws->nth)) {
-            last = *edit;
-            choice.edit = i;
-        }
-    }
-    choice.value = rand_scale(
-        last.tail ? rand_keyed(last.value, draws->kind, draws->stream, draws->nth) : last.value,
-        bound);
-    draws->nth++;
-    if (script->log != NULL && script->log->count < DRAWS_LOG_MAX) {
-        script->log->choices[script->log->count++] = choice;
-    }
-    return choice.value;
-}
-
 uint64_t draws_below(struct draws *draws, uint64_t bound)
 {
-    if (draws->script != NULL) {
-        return draws_below_scripted(draws, bound);
-    }
     return rand_scale(rand_keyed(draws->seed, draws->kind, draws->stream, draws->nth++), bound);
 }
 

@@ -19,9 +19,9 @@
 struct calibration;
 struct dense_request;
 struct dense_system;
-struct draws_script;
 struct guest;
 struct random_part;
+struct random_part_audit;
 struct scenario;
 
 struct world_options {
@@ -38,7 +38,7 @@ struct world_options {
     /* If `rounds` is not 0, the seed is the number of a schedule of twins for so many rounds, from
      * 1 to twins_count (twins_space.h). Only for random_any. */
     uint32_t first_round, rounds;
-    const struct draws_script *script;     /* changes the world's random choices; or NULL */
+    struct random_part_audit *audit;       /* for tests of the generator; or NULL */
     bool strict;                           /* a program that exits without a reason is a finding */
     bool seeded;                           /* write the seed into the world's `fuzz` line */
     bool late_timers;                      /* most dense worlds get `timer-slack=` */
@@ -46,15 +46,6 @@ struct world_options {
     const struct scenario *base;           /* lines for every world with programs; or NULL */
     const struct calibration *calibration; /* for dense worlds; or NULL */
     const struct dense_request *request;   /* set only by dense_system.c */
-};
-
-/* A feature that few worlds have. Guided search enables several of them in one world. */
-struct random_rarity {
-    const struct random_part *choice; /* the feature is enabled if its value `nth` is 0 */
-    uint32_t nth;
-    uint32_t weight;                      /* how often to try it, relative to the others */
-    kind_set kinds;                       /* the kinds of faults that it enables, if any */
-    const struct random_part *details[2]; /* the parts that choose its details; or NULL */
 };
 
 /* What a profile is for. Some world of a search must have a fault with one of these impacts
@@ -90,8 +81,6 @@ struct random_generator {
     /* The kinds that are behaviours of Byzantine nodes: the rows of the table of `sim fuzz`. Each
      * must work when all the others are omitted. With all of them omitted, no node is Byzantine. */
     kind_set behaviours;
-    const struct random_rarity *rarities;
-    uint32_t rarity_count;
     /* Append the lines that test whether the cluster of `scenario`, which was not generated, has
      * recovered after all faults were healed. May be NULL, and may append nothing. */
     void (*write_recovery)(const struct scenario *scenario, struct bytes *out);

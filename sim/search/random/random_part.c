@@ -4,11 +4,6 @@
 #include "base/hash.h"
 #include "base/rand.h"
 
-static struct random_part_audit *audit_of(const struct draws *draws)
-{
-    return draws->script == NULL ? NULL : draws->script->audit;
-}
-
 /* ---- streams ----
  *
  * From its highest bit on, the number of a stream has the hash of the part's name, the variant plus
@@ -35,19 +30,9 @@ static uint64_t place_of(const struct random_part *part, uint64_t variant, uint6
     return (has_variants(part) ? variant + 1 : 0) << RANDOM_ITEM_BITS | item;
 }
 
-uint64_t random_part_stream(const struct random_part *part)
+static uint64_t stream_of_name(const struct random_part *part)
 {
     return hash_bytes(span_text(part->name), 0) & ~PLACE_MASK;
-}
-
-bool random_part_is_main(uint64_t stream)
-{
-    return (stream & PLACE_MASK) == 0;
-}
-
-uint64_t random_part_family(uint64_t stream)
-{
-    return stream >> RANDOM_ITEM_BITS;
 }
 
 void random_part_ensure_unique(const struct random_part *parts, uint32_t count)
@@ -58,7 +43,7 @@ void random_part_ensure_unique(const struct random_part *parts, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         ENSURE(parts[i].variants <= VARIANTS_MAX);
         ENSURE(parts[i].items <= RANDOM_ITEMS_MAX);
-        streams[i] = random_part_stream(&parts[i]);
+        streams[i] = stream_of_name(&parts[i]);
         for (uint32_t j = 0; j < i; j++) {
             ENSURE(streams[j] != streams[i]);
         }
@@ -67,11 +52,11 @@ void random_part_ensure_unique(const struct random_part *parts, uint32_t count)
 
 static uint64_t main_stream_of(const struct draws *draws, uint32_t part)
 {
-    const struct random_part_audit *audit = audit_of(draws);
+    const struct random_part_audit *audit = draws->audit;
 
     switch (audit == NULL ? STREAMS_BY_NAME : audit->streams) {
     case STREAMS_BY_NAME:
-        return random_part_stream(&draws->parts[part]);
+        return stream_of_name(&draws->parts[part]);
     case STREAMS_BY_ROW:
         return (uint64_t)part << PLACE_BITS;
     case STREAMS_SHARED:
@@ -120,7 +105,7 @@ static bool belongs_in(const struct random_part *part, const struct random_part_
 void random_part_write(const struct random_part_world *world, uint32_t part)
 {
     const struct random_part *row = &world->draws->parts[part];
-    struct random_part_audit *audit = audit_of(world->draws);
+    struct random_part_audit *audit = world->draws->audit;
     const size_t len = world->out->len;
 
     if (row->write == NULL || !belongs_in(row, world)) {

@@ -18,7 +18,7 @@
 #define RANDOM_ITEMS_MAX ((1u << RANDOM_ITEM_BITS) - 1)
 
 struct random_part {
-    const char *name; /* unique; the worlds of seeds and of corpus files depend on it */
+    const char *name; /* unique; the worlds of seeds depend on it */
 
     /* Each variant has a stream of its own, and so has each of its items. */
     uint32_t variants; /* one for each client, round or kind; 0: only variant 0 */
@@ -44,7 +44,7 @@ struct random_part_world {
     uint32_t properties;
 };
 
-/* For testing that the parts are independent: see draws_script. */
+/* For testing that the parts are independent. */
 enum random_part_streams {
     STREAMS_BY_NAME,
     STREAMS_BY_ROW, /* the parts are certain to differ */
@@ -59,7 +59,7 @@ struct random_part_audit {
 void random_part_enter(struct draws *draws, uint32_t part);
 void random_part_enter_variant(struct draws *draws, uint32_t part, uint64_t variant);
 void random_part_enter_item(struct draws *draws, uint32_t part, uint64_t variant, uint64_t item);
-/* 64 random bits that depend only on the seed, so that guided search cannot edit them. */
+/* The value `nth` of a part, as 64 random bits. The current stream continues undisturbed. */
 uint64_t random_part_fixed(const struct draws *draws, uint32_t part, uint64_t nth);
 
 /* Write a section, if the world meets its conditions. Other parts write nothing. */
@@ -67,12 +67,5 @@ void random_part_write(const struct random_part_world *world, uint32_t part);
 
 /* Assert that no two parts have the same name, or names with the same hash. */
 void random_part_ensure_unique(const struct random_part *parts, uint32_t count);
-/* The main stream of a part without variants. */
-uint64_t random_part_stream(const struct random_part *part);
-/* Is it such a stream? Those decide the cluster, its settings and its workload, and the number of
- * faults. Most of the others decide one fault each. */
-bool random_part_is_main(uint64_t stream);
-/* A number that the stream of a variant has in common only with those of its items. */
-uint64_t random_part_family(uint64_t stream);
 
 #endif

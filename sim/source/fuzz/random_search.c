@@ -214,7 +214,7 @@ static void tell_whole(struct campaign *campaign, struct finding_group *kind, bo
     }
     analyse(campaign, kind);
     if (kind->told) {
-        campaign_kind_print_needs(stdout, &campaign->report, kind);
+        campaign_kind_print_needs(stdout, kind);
         fflush(stdout);
     }
     if (saves) {
@@ -241,7 +241,7 @@ static void tell_shrunk(struct campaign *campaign, struct finding_group *kind)
         cli_shrunk_print(stdout, kind->file);
     }
     if (kind->told) {
-        campaign_kind_print_story(stdout, &campaign->report, kind);
+        campaign_kind_print_story(stdout, kind);
     }
 }
 

@@ -17,7 +17,7 @@ struct campaign_settings {
     struct world_options ask;
     const struct calibration_result *calibration; /* NULL without dense worlds */
     struct search_limits limits;
-    const char *profile, *report, *corpus, *seeds;
+    const char *profile, *report, *seeds;
     kind_set omit;  /* as given; ask.omit adds what they imply */
     uint32_t only;  /* see CAMPAIGN_ROW_SEVERAL */
     uint64_t table; /* so many seeds at the start of the whole range get trials */
@@ -25,7 +25,7 @@ struct campaign_settings {
     uint64_t first, last;
     uint64_t whole_first, whole_last; /* the range that first..last is a shard of */
     struct campaign_shard shard;
-    bool seeds_given, view, plain, print, timeline, stacks, probes, quiet, merge, guided;
+    bool seeds_given, view, plain, print, timeline, stacks, probes, quiet, merge;
     char **files; /* of --merge */
     uint32_t file_count;
 };

@@ -193,12 +193,6 @@ static void take_names(const struct run *run, struct campaign_conduct *conduct)
     }
 }
 
-/* The factors come from a linear fit to the CPU time of ZooKeeper's worlds. */
-static uint64_t cost_of(const struct sim_counts *counts)
-{
-    return 300 + counts->events + counts->message_bytes / 1000;
-}
-
 /* Such a warning says that one world judged nothing, which another world can make up for. */
 static bool is_about_idleness(const struct run_noop *noop)
 {
@@ -231,7 +225,6 @@ static void take_report(const struct scenario *scenario, const struct run_report
     outcome->events = report->counts.events;
     outcome->messages = report->counts.messages;
     outcome->sim_us = report->sim_us;
-    outcome->cost = cost_of(&report->counts);
     outcome->fingerprint = report->fingerprint;
     outcome->result = report->result;
     outcome->evidence = report->evidence;
@@ -391,7 +384,6 @@ static uint64_t cpu_us(void)
 struct play {
     campaign_probes *probes;
     struct campaign_conduct *conduct;
-    uint8_t *states;
     struct calibration *learned;
     bool elsewhere;
 };
@@ -407,7 +399,6 @@ static bool play_at(const struct world_options *ask, struct bytes *text,
                                         .stop_at_failure = how.learned == NULL,
                                         .conduct =
                                             how.conduct == NULL ? NULL : how.conduct->digests,
-                                        .states = how.states,
                                         .generated = true,
                                         .base = ask->base,
                                         .elsewhere = how.elsewhere,
@@ -508,26 +499,9 @@ void campaign_needs_explain(FILE *out, kind_set kinds)
     }
 }
 
-bool campaign_reach(const struct world_options *ask, struct bytes *text,
-                    struct campaign_outcome *outcome, campaign_probes *probes, uint8_t *states)
-{
-    return play_at(ask, text, outcome, (struct play){.probes = probes, .states = states});
-}
-
-bool campaign_play(const struct world_options *ask, struct bytes *text,
-                   struct campaign_outcome *outcome, campaign_probes *probes,
-                   struct campaign_conduct *conduct)
-{
-    if (!play_at(ask, text, outcome, (struct play){.probes = probes, .conduct = conduct}) ||
-        (ask->seed % CAMPAIGN_TWICE == 0 && !campaign_repeat(ask, text, outcome))) {
-        return false;
-    }
-    return !random_has_late_timers(ask) || strcmp(outcome->name, NOT_THE_SAME) == 0 ||
-           exact_timers_confirm(ask, text, outcome);
-}
-
-bool campaign_repeat(const struct world_options *ask, struct bytes *text,
-                     struct campaign_outcome *outcome)
+/* Run the world of `outcome` again, and make it a finding if the result differs. */
+static bool repeat_elsewhere(const struct world_options *ask, struct bytes *text,
+                             struct campaign_outcome *outcome)
 {
     struct campaign_outcome again;
 
@@ -548,6 +522,18 @@ bool campaign_repeat(const struct world_options *ask, struct bytes *text,
         snprintf(outcome->name, sizeof(outcome->name), NOT_THE_SAME);
     }
     return true;
+}
+
+bool campaign_play(const struct world_options *ask, struct bytes *text,
+                   struct campaign_outcome *outcome, campaign_probes *probes,
+                   struct campaign_conduct *conduct)
+{
+    if (!play_at(ask, text, outcome, (struct play){.probes = probes, .conduct = conduct}) ||
+        (ask->seed % CAMPAIGN_TWICE == 0 && !repeat_elsewhere(ask, text, outcome))) {
+        return false;
+    }
+    return !random_has_late_timers(ask) || strcmp(outcome->name, NOT_THE_SAME) == 0 ||
+           exact_timers_confirm(ask, text, outcome);
 }
 
 /* ---- options ---- */

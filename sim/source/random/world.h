@@ -43,7 +43,6 @@ enum campaign_effect {
 struct campaign_outcome {
     uint64_t seed, events, messages, sim_us, wall_us;
     uint64_t cpu_us; /* CPU time, so that a busy machine does not matter */
-    uint64_t cost;   /* an estimate of cpu_us that depends only on the run; above 0 */
     uint64_t fingerprint;
     uint32_t result;   /* enum run_result */
     kind_set needs;    /* kinds of faults that are each necessary for the failure */
@@ -132,15 +131,9 @@ bool campaign_needs(const struct world_options *ask, struct bytes *text,
 /* Like campaign_play, but never runs the world twice. */
 bool campaign_watch(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, struct campaign_conduct *conduct);
-/* Like campaign_watch, but report what the world reached; see run_options.states. */
-bool campaign_reach(const struct world_options *ask, struct bytes *text,
-                    struct campaign_outcome *outcome, campaign_probes *probes, uint8_t *states);
 /* Like campaign_watch, for a calibration run. */
 bool campaign_learn(const struct world_options *ask, struct bytes *text,
                     struct campaign_outcome *outcome, struct calibration *learned);
-/* Run the world of `outcome` again, and make it a finding if the result differs. */
-bool campaign_repeat(const struct world_options *ask, struct bytes *text,
-                     struct campaign_outcome *outcome);
 /* trials.c: like campaign_play, with further runs that determine `effects`. */
 bool campaign_play_trials(const struct world_options *ask, struct bytes *text,
                           struct campaign_outcome *outcome, campaign_probes *probes);

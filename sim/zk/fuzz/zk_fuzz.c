@@ -111,7 +111,7 @@ static struct fuzz fuzz_begin(const struct world_options *ask, struct bytes *out
     struct fuzz fuzz = {
         .ask = ask,
         .out = out,
-        .draws = {.parts = parts, .seed = ask->seed, .kind = FUZZ_KIND, .script = ask->script}};
+        .draws = {.parts = parts, .seed = ask->seed, .kind = FUZZ_KIND, .audit = ask->audit}};
 
     ENSURE(ask->seed != 0 && ask->profile < ZK_FUZZ_PROFILES);
     fuzz_choose_kinds(&fuzz);
@@ -168,25 +168,6 @@ static void write_world(const struct world_options *ask, struct bytes *out)
 
 static const char *const guards[] = {"expendable", "forgive", "allow-fork", NULL};
 
-#define ROW(name) (&parts[PART_##name])
-
-/* The choices of zk_fuzz_kinds.c, fuzz_chooses_sasl, fuzz_write_recipes and fuzz_write_mixed. */
-static const struct random_rarity rarities[] = {
-    {ROW(RARE_KINDS), RARE_SETTINGS, .weight = 12, BIT(SETTINGS), {ROW(SETTINGS)}},
-    {ROW(RARE_KINDS), RARE_LOAD, .weight = 5, BIT(RARE_LOAD), {ROW(RARE_LOAD), ROW(RARE_WORKLOAD)}},
-    {ROW(RARE_KINDS), RARE_ALONE, .weight = 1, BIT(ALONE), {ROW(ALONE)}},
-    {ROW(RARE_KINDS), RARE_DECAY, .weight = 2, BIT(DECAY), {ROW(DECAY)}},
-    {ROW(RARE_KINDS), RARE_CALM, .weight = 8, BIT(CALM), {ROW(THEME)}},
-    {ROW(RARE_KINDS), RARE_NAMES, .weight = 1, BIT(NAMES), {ROW(NAMES)}},
-    {ROW(RARE_KINDS), RARE_PLANNED, .weight = 1, BIT(PLANNED), {ROW(PLANNED)}},
-    {ROW(RARE_KINDS), RARE_TUNNELS, .weight = 1, BIT(TUNNELS), {ROW(TUNNELS)}},
-    {ROW(SATURATED_CHOICE), .weight = 4, BIT(SATURATED), {ROW(SATURATED), ROW(SATURATED_LOAD)}},
-    {ROW(SUDDEN_CHOICE), .weight = 1, BIT(SUDDEN), {ROW(SUDDEN)}},
-    {ROW(SASL_CHOICE), .weight = 2, BIT(SASL), {ROW(SASL), ROW(SASL_SETTINGS)}},
-    {ROW(RECIPES), .weight = 1, .details = {ROW(RECIPES)}},
-    {ROW(MIXED), .weight = 3, .details = {ROW(MIXED_FEATURES)}},
-};
-
 static const struct random_purpose purposes[ZK_FUZZ_PROFILES] = {
     RANDOM_COMMON_PURPOSES(ZK_FUZZ_),
     [ZK_FUZZ_RECONFIG] = {0, "reconfig", "no reconfiguration was requested"},
@@ -206,6 +187,4 @@ const struct random_generator zk_fuzz = {
     .write_recovery = fuzz_write_recovery,
     .describe_dense = fuzz_describe_dense,
     .behaviours = KINDS_BEHAVIOURS,
-    .rarities = rarities,
-    .rarity_count = ARRAY_COUNT(rarities),
 };

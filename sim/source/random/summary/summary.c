@@ -91,7 +91,7 @@ static void put_timeline(const struct campaign_report *report, const struct find
     campaign_options_again(report->world, kind->only, world);
     if (kind->file[0] != 0) {
         saved_put_command(kind->file, command);
-    } else if (!report->guided) {
+    } else {
         text_format(command, "%s %s --seeds %llu..%llu --timeline", cli_again("fuzz"), world, seed,
                     seed);
     }
@@ -109,11 +109,9 @@ void campaign_kind_print_failure(FILE *out, const struct finding_group *kind)
     }
 }
 
-void campaign_kind_print_needs(FILE *out, const struct campaign_report *report,
-                               const struct finding_group *kind)
+void campaign_kind_print_needs(FILE *out, const struct finding_group *kind)
 {
-    const bool tested =
-        kind->needs != CAMPAIGN_NEEDS_UNKNOWN && !report->guided && kind->shrunk == NULL;
+    const bool tested = kind->needs != CAMPAIGN_NEEDS_UNKNOWN && kind->shrunk == NULL;
 
     if (kind->result != RUN_GOOD && !tested && kind->unusual == 0) {
         cli_story_print_guess(out, story_of(kind));
@@ -131,11 +129,10 @@ void campaign_kind_print_needs(FILE *out, const struct campaign_report *report,
     }
 }
 
-void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
-                               const struct finding_group *kind)
+void campaign_kind_print_story(FILE *out, const struct finding_group *kind)
 {
     campaign_kind_print_failure(out, kind);
-    campaign_kind_print_needs(out, report, kind);
+    campaign_kind_print_needs(out, kind);
 }
 
 void campaign_kind_print_replay(FILE *out, const struct campaign_report *report,
@@ -165,7 +162,7 @@ static void print_others(FILE *out, const struct campaign_report *report,
                 "seed %llu differs from seed %llu, and may show another bug with the title %s\n",
                 (unsigned long long)others[i]->first_seed, (unsigned long long)first->first_seed,
                 finding_put_title(first->name, &first->story, title));
-        campaign_kind_print_story(out, report, others[i]);
+        campaign_kind_print_story(out, others[i]);
         campaign_kind_print_replay(out, report, others[i]);
     }
 }
@@ -252,11 +249,11 @@ static void junit_kind(const struct campaign_report *report, const struct findin
         fprintf(out, "%llu of %llu world%s\n", (unsigned long long)kind->count,
                 (unsigned long long)report->worlds, cli_plural(report->worlds));
     }
-    if (!report->guided && !cli_tested()->has_programs) {
+    if (!cli_tested()->has_programs) {
         fprintf(out, "again: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), world,
                 (unsigned long long)kind->first_seed, (unsigned long long)kind->first_seed);
     }
-    campaign_kind_print_story(out, report, kind);
+    campaign_kind_print_story(out, kind);
     campaign_kind_print_replay(out, report, kind);
     print_others(out, report, kind);
     junit_case(finding_group_title(kind, title), (int)kind->result,
@@ -275,13 +272,13 @@ static void put_next_seeds(const struct campaign_report *report, bool passed, st
     if (!stopped && report->next > first && report->next <= last && !report->missing) {
         last = report->next - 1;
     }
-    if (stopped && !report->guided && !report->missing) {
+    if (stopped && !report->missing) {
         first = report->next;
     } else if (passed && strstr(report->world, " --enumerate ") == NULL &&
                report->last <= UINT64_MAX / 2) {
         first = report->shard.of > 0 ? report->last + 1 : last + 1;
         last = first + (report->worlds == 0 ? 0 : 2 * report->worlds - 1);
-    } else if (!report->guided) {
+    } else {
         text_str(command, " --probes");
     }
     text_format(command, " --seeds %llu..%llu", (unsigned long long)first,
@@ -306,18 +303,13 @@ static void put_next(const struct campaign_report *report, const struct campaign
     const struct finding_group *kind = first_failure(report);
     char world[CAMPAIGN_AGAIN_BYTES];
 
-    if (kind != NULL && (kind->file[0] != 0 || (report->found == 0 && !report->guided))) {
+    if (kind != NULL && (kind->file[0] != 0 || report->found == 0)) {
         put_timeline(report, kind, command);
         return;
     }
     campaign_options_again(report->world, kind == NULL ? CAMPAIGN_ROW_SEVERAL : kind->only, world);
-    text_format(command, "%s%s %s%s", cli_again("fuzz"), report->guided ? " --guided" : "", world,
-                settings->limits.known_options);
-    if (settings->corpus != NULL) {
-        text_str(command, " --corpus ");
-        cli_shell_word(command, settings->corpus);
-    }
-    if (kind == NULL || report->guided) {
+    text_format(command, "%s %s%s", cli_again("fuzz"), world, settings->limits.known_options);
+    if (kind == NULL) {
         put_next_seeds(report, passed, command);
     } else {
         text_format(command, " --seeds %llu..%llu", (unsigned long long)kind->first_seed,
@@ -529,7 +521,7 @@ static void print_kinds(const struct campaign_report *report, bool losses)
                    kind->result == RUN_UNDECIDED ? "--print" : "--save findings");
         }
         if (!kind->told && has_story) {
-            campaign_kind_print_story(stdout, report, kind);
+            campaign_kind_print_story(stdout, kind);
             campaign_kind_print_replay(stdout, report, kind);
             print_others(stdout, report, kind);
         }

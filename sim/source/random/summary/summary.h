@@ -31,11 +31,10 @@ struct campaign_report {
     campaign_probes *probes; /* borrowed */
     bool broken;             /* the worker processes failed: seeds are missing */
     bool failed;             /* an error ended the campaign, or kept it from saving a file */
-    bool guided;
-    bool missing;     /* a shard has no summary */
-    bool interrupted; /* by a signal: seeds from `next` on are missing */
-    bool timed_out;   /* the time limit ended a range of seeds before `next` */
-    uint64_t next;    /* the lowest seed that was not run */
+    bool missing;            /* a shard has no summary */
+    bool interrupted;        /* by a signal: seeds from `next` on are missing */
+    bool timed_out;          /* the time limit ended a range of seeds before `next` */
+    uint64_t next;           /* the lowest seed that was not run */
     struct campaign_byzantine byzantine;
     struct search_effort_report search_effort;
     bool warned;
@@ -69,11 +68,9 @@ void campaign_options_again(const char *world, uint32_t only, char *buffer);
 
 /* Print the story of the first world of a kind, and then the faults that it needs. */
 void campaign_kind_print_failure(FILE *out, const struct finding_group *kind);
-void campaign_kind_print_needs(FILE *out, const struct campaign_report *report,
-                               const struct finding_group *kind);
+void campaign_kind_print_needs(FILE *out, const struct finding_group *kind);
 /* Both at once. */
-void campaign_kind_print_story(FILE *out, const struct campaign_report *report,
-                               const struct finding_group *kind);
+void campaign_kind_print_story(FILE *out, const struct finding_group *kind);
 /* Print its saved file, and the command that shows its timeline. */
 void campaign_kind_print_replay(FILE *out, const struct campaign_report *report,
                                 const struct finding_group *kind);
