@@ -319,6 +319,28 @@ START_TEST(keeps_a_guard_with_its_fault)
 }
 END_TEST
 
+/* The attempts to do without the seed would use up these runs, because this world needs it. */
+START_TEST(tries_large_cuts_first)
+{
+    char buffer[2000];
+    uint64_t most_runs = 16;
+    struct shrunk shrunk;
+    struct text text;
+
+    text_init(&text, buffer, sizeof(buffer));
+    text_str(&text, "cluster pulse servers=3\nrun 9s\nfuzz delay=1ms..20ms lose=60%\n");
+    for (uint32_t i = 0; i < 40; i++) {
+        text_format(&text, "at %ums\n", 8000 + i);
+    }
+
+    shrink_text(&shrunk, buffer, 3, &most_runs);
+
+    ck_assert(shrunk.report.fails);
+    ck_assert_uint_lt(shrunk.report.lines, shrunk.report.lines_before / 2);
+    drop(&shrunk);
+}
+END_TEST
+
 Suite *suite_shrink(void);
 Suite *suite_shrink(void)
 {
@@ -335,6 +357,7 @@ Suite *suite_shrink(void)
     tcase_add_test(tcase, shrinks_canaries);
     tcase_add_test(tcase, says_that_it_holds);
     tcase_add_test(tcase, stops_when_asked);
+    tcase_add_test(tcase, tries_large_cuts_first);
     tcase_add_test(tcase, is_never_longer_and_fails_in_the_same_way);
     tcase_add_test(tcase, keeps_a_guard_with_its_fault);
     suite_add_tcase(suite, tcase);

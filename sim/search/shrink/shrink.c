@@ -757,6 +757,21 @@ static void reduce_drawn(struct shrink *shrink, struct scenario *scenario, struc
     drawn_drop(&drawn);
 }
 
+/* The attempts without a seed take dozens of runs and remove nothing, so large cuts precede them. */
+static void reduce_seeded(struct shrink *shrink)
+{
+    struct scenario *scenario;
+    struct span bare;
+
+    shrink_large_parts(shrink);
+    bare = bump_copy(&shrink->bump, shrink_join(shrink, &shrink->text));
+    scenario = shrink_parse(shrink, bare);
+    if (scenario != NULL && shrink_seed_of(scenario) != 0) {
+        reduce_drawn(shrink, scenario, bare);
+    }
+    scenario_drop(scenario);
+}
+
 /* The faults of a `fuzz` line can only be removed one by one after they have become lines. */
 static void unroll_faults(struct shrink *shrink, struct scenario *scenario, struct span bare)
 {
@@ -856,7 +871,7 @@ static void shrink_all(struct shrink *shrink, struct bytes *bare)
         shrink_slow(shrink);
     } else if (shrink->report->fails) {
         if (shrink->seed != 0) {
-            reduce_drawn(shrink, scenario, bytes_span(bare));
+            reduce_seeded(shrink);
         }
         reduce(shrink);
         reduce_attack(shrink);

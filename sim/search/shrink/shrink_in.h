@@ -182,6 +182,8 @@ bool shrink_heals_all(const struct scn_line *line);
 /* The first word, without leading blanks. */
 struct span shrink_word(struct span line);
 
+/* Try the text without each half, quarter and eighth of its lines. */
+void shrink_large_parts(struct shrink *shrink);
 /* Passes: true when they made the text smaller. */
 bool shrink_lines(struct shrink *shrink);
 bool shrink_words(struct shrink *shrink);

@@ -6,6 +6,8 @@
 /* removes lines: first in ever smaller chunks, then each line with the indented ones below it, then
  * one by one. */
 
+constexpr uint32_t LARGE_PARTS_MAX = 8;
+
 struct span shrink_word(struct span line)
 {
     size_t from = 0;
@@ -170,6 +172,14 @@ static bool remove_blocks(struct shrink *shrink)
         }
     }
     return any;
+}
+
+void shrink_large_parts(struct shrink *shrink)
+{
+    for (uint32_t parts = 2; parts <= LARGE_PARTS_MAX && shrink->text.count / parts > 1;
+         parts *= 2) {
+        (void)remove_chunks(shrink, shrink->text.count / parts);
+    }
 }
 
 bool shrink_lines(struct shrink *shrink)

@@ -10,12 +10,13 @@
 #include "base/minmax.h"
 
 #define BATCH       4u /* candidates at once; fixed, so that the workers do not change the result */
-#define TRIED_MAX   1024u    /* a forgotten candidate only costs another run */
-#define STEPS_FEW   4u       /* with so few, further variants are not worth their time */
-#define LINES_FEW   9u       /* with so few, the triggers stay, because they explain the finding */
-#define IDLE_ROUNDS 3u       /* variants to try, since a candidate can pass by chance */
-#define WORLDS_MAX  12u      /* the cost of one search for episodes */
-#define START_US    3000000u /* starting the programs costs about as much as this simulated time */
+#define TRIED_MAX   1024u     /* a forgotten candidate only costs another run */
+#define STEPS_FEW   4u        /* with so few, further variants are not worth their time */
+#define LINES_FEW   9u        /* with so few, the triggers stay, because they explain the finding */
+#define IDLE_ROUNDS 3u        /* variants to try, since a candidate can pass by chance */
+#define LARGE_ROUNDS 3u       /* see remove_large_part */
+#define WORLDS_MAX   12u      /* the cost of one search for episodes */
+#define START_US     3000000u /* starting the programs costs about as much as this simulated time */
 
 struct steps {
     struct sequence sequence;
@@ -119,6 +120,22 @@ static bool settle(struct steps *steps)
 static struct sequence_cut whole(enum sequence_form form)
 {
     return (struct sequence_cut){.kept = {{0, OUTCOMES_LINES}}, .form = form};
+}
+
+/* One pass, `size` steps at a time. It begins at the end, where a change leaves most of the run as
+ * it was. */
+static void remove_steps(struct steps *steps, struct sequence_cut cut, uint32_t size)
+{
+    for (uint32_t end = steps->sequence.step_count; end > 0;) {
+        for (uint32_t to = end; to > 0; to = cut.kept[0].to) {
+            cut.kept[0].to = to > size ? to - size : 0;
+            cut.kept[1].from = to;
+            cut.kept[1].to = OUTCOMES_LINES;
+            offer(steps, cut);
+        }
+        end = settle(steps) ? steps->adopted.kept[0].to : 0;
+        end = MIN(end, steps->sequence.step_count);
+    }
 }
 
 /* ---- episodes ---- */
@@ -280,6 +297,19 @@ static void cut_at_symptom(struct steps *steps)
     }
 }
 
+/* The guesses keep so little that all of them can miss. So each of their first rounds is followed by
+ * an attempt to remove a half, a quarter or an eighth, which also makes later trials cheaper. */
+static bool remove_large_part(struct steps *steps, uint32_t round)
+{
+    const uint32_t before = steps->sequence.step_count;
+    const uint32_t size = round < LARGE_ROUNDS ? before >> (round + 1) : 0;
+
+    if (size >= STEPS_FEW) {
+        remove_steps(steps, whole(SEQUENCE_ADAPTIVE), size);
+    }
+    return steps->sequence.step_count < before;
+}
+
 /* A short sequence is likely to be needed as a whole, and gets fewer variants. */
 static bool keep_likely_episodes(struct steps *steps)
 {
@@ -292,7 +322,7 @@ static bool keep_likely_episodes(struct steps *steps)
          variant < variants && steps->sequence.step_count > 0 && steps->spent_us < limit_us;
          variant++) {
         offer_episodes(steps, variant);
-        if (settle(steps)) {
+        if (settle(steps) || remove_large_part(steps, variant)) {
             return true;
         }
         if (variant == 1 && steps->sequence.tail - steps->sequence.from > 4 * before) {
@@ -319,22 +349,6 @@ static void shorten_outages(struct steps *steps)
 }
 
 /* ---- single steps ---- */
-
-/* One pass, `size` steps at a time. It begins at the end, where a change leaves most of the run as
- * it was. */
-static void remove_steps(struct steps *steps, struct sequence_cut cut, uint32_t size)
-{
-    for (uint32_t end = steps->sequence.step_count; end > 0;) {
-        for (uint32_t to = end; to > 0; to = cut.kept[0].to) {
-            cut.kept[0].to = to > size ? to - size : 0;
-            cut.kept[1].from = to;
-            cut.kept[1].to = OUTCOMES_LINES;
-            offer(steps, cut);
-        }
-        end = settle(steps) ? steps->adopted.kept[0].to : 0;
-        end = MIN(end, steps->sequence.step_count);
-    }
-}
 
 static void remove_all_steps(struct steps *steps, enum sequence_form form)
 {
