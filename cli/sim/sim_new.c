@@ -16,12 +16,22 @@
  * examples/lease/. That of a protocol contains a copy of the guest library, so it
  * works at once. With --sdk it depends on the package from sdk/ instead. */
 
-#define NAME_MAX_BYTES  30u
-#define TEMPLATE_DATE   "date=2027-01-01"
-#define SERVERS_STEP    "# Build or install your servers here."
-#define SECONDS_PER_DAY 86400
+#define NAME_MAX_BYTES   30u
+#define TEMPLATE_DATE    "date=2027-01-01"
+#define SERVERS_STEP     "# Build or install your servers here."
+#define PROGRAM_IN_CI    "TERRARIUM=/opt/terrarium/build/terrarium"
+#define REPOSITORY_IN_CI "TERRARIUM=/opt/terrarium"
+#define SECONDS_PER_DAY  86400
 
 static const char *const languages[] = {"c", "python", "go", "java", "rust", NULL};
+/* In the order of `languages`: the step that their CI job has in place of SERVERS_STEP. */
+static const char *const language_steps[] = {
+    "- run: echo /opt/toolchain/bin >>\"$GITHUB_PATH\"",
+    "# Install the libraries of your protocol here.",
+    "- run: apt-get install -y --no-install-recommends golang-go",
+    "- run: apt-get install -y --no-install-recommends default-jdk-headless",
+    "- run: apt-get install -y --no-install-recommends cargo-web gcc libc6-dev",
+};
 static const char *const clients[] = {"kazoo", "curator", NULL};
 /* In the order of `clients`: the step that their CI job has in place of SERVERS_STEP. */
 static const char *const client_steps[] = {
@@ -201,7 +211,8 @@ static bool copy_file(struct project *project, const char *from, const char *to)
 /* A template in the source tree can contain the output of its own build and tests. */
 static bool is_omitted(const struct project *project, const char *name)
 {
-    static const char *const omitted[] = {".", "..", "build", "target", "found", "__pycache__"};
+    static const char *const omitted[] = {".",     "..",      "build",      "target",
+                                          "found", "planted", "__pycache__"};
 
     for (uint32_t i = 0; i < sizeof(omitted) / sizeof(omitted[0]); i++) {
         if (strcmp(name, omitted[i]) == 0) {
@@ -313,7 +324,7 @@ static bool name_take(struct project *project, const char *name)
 static int make_protocol_project(const char *name, uint32_t language, bool with_sdk)
 {
     const struct sdk_variant *sdk = with_sdk ? &sdk_variants[language] : NULL;
-    struct project project = {0};
+    struct project project = {.replacements = {{SERVERS_STEP, language_steps[language]}}};
 
     if (sdk != NULL && sdk->library == NULL) {
         cli_error("--sdk", "needs --lang python, go, java or rust; a C project always uses the "
@@ -326,12 +337,15 @@ static int make_protocol_project(const char *name, uint32_t language, bool with_
     }
     if (sdk != NULL) {
         project.omitted = sdk->library;
-        project.replacements[0] = (struct replacement){sdk->old_import, sdk->new_import};
+        project.replacements[1] = (struct replacement){sdk->old_import, sdk->new_import};
+    } else if (strcmp(languages[language], "c") == 0) { /* it builds the library from source */
+        project.replacements[1] = (struct replacement){PROGRAM_IN_CI, REPOSITORY_IN_CI};
     }
     if (sdk != NULL && sdk->overlay != NULL && !copy_template(&project, sdk->overlay)) {
         return CLI_USAGE;
     }
-    if (!copy_template(&project, languages[language])) {
+    if (!copy_template(&project, languages[language]) || !copy_template(&project, "protocol") ||
+        !copy_skeleton(&project)) {
         return CLI_USAGE;
     }
     printf("%s/: %u files, a protocol with its tests\n", name, project.files);

@@ -75,11 +75,11 @@ expect 2 'a later version' run --guest "echo '{\"version\":2,\"guest\":\"x\",\"p
 expect 2 'nothing.so: ' run --guest nothing.so "$scenario"
 
 # --- sim new ---
-expect 0 'mine/: . files' new mine --lang python
+expect 0 'mine/: [0-9]* files' new mine --lang python
 if [ ! -s mine/mine.py ] || grep -rqi '\<lease' mine; then
     complain 'sim new leaves the name of its example'
 fi
-expect 0 'lock/: . files' new lock
+expect 0 'lock/: [0-9]* files' new lock
 grep -q 'CMAKE_BUILD_TYPE Release' lock/CMakeLists.txt || complain 'sim new renames a part of the word Release'
 expect 0 'needs the Python package terrarium-sdk' new bare --lang python --sdk
 [ ! -e bare/terrarium_sim.py ] || complain 'sim new --sdk copies the library'

@@ -45,7 +45,7 @@ same "$small" server --check large.cfg
 cp "$build/terrarium" "$complete"
 ln -s "$source/scenarios" prefix/share/terrarium/scenarios
 mkdir prefix/share/terrarium/new
-cp -rL "$source/examples/lease/c" prefix/share/terrarium/new/
+cp -rL "$source"/examples/lease/c "$source"/examples/lease/protocol "$source"/examples/lease/servers prefix/share/terrarium/new/
 ln -s "$small" link
 printf 'cluster zookeeper voters=1\nclient c1\nwithin 5s expect connected c1\n' >one.scn
 for program in "$small" ./link "$build/terrarium-server"; do

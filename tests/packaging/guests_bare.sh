@@ -45,10 +45,10 @@ for language in c python go java; do terrarium sim new "mine$language" --lang "$
 apt-get purge -y -qq terrarium-dev
 terrarium sim new fetched
 PATH=/opt/toolchain/bin:$PATH make -s -C fetched test bug TERRARIUM=/trial/terrarium.git
-for found in */found/one-holder-*.scn; do
+for found in */planted/one-holder-*.scn; do
     lines=$(grep -vcE "^(#|release )" "$found")
     echo "$found: $lines lines"
     [ "$lines" -le 10 ]
 done
-for picture in */found/bug.svg; do grep -q "</svg>" "$picture"; done'
+for picture in */planted/bug.svg; do grep -q "</svg>" "$picture"; done'
 echo 'guests_bare: with nothing but the packages, planted bugs are found in every language'

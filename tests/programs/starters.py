@@ -98,17 +98,20 @@ def redirection():
 
 
 def skeleton():
-    """Each starter for unmodified programs keeps its findings, replays them, and has a README and a CI job."""
+    """Each starter keeps its findings, replays them, and has a README and a CI job."""
     for name, words, package in (('a', '--client kazoo', 'python3-kazoo'), ('b', '--client curator', 'libcurator'),
-                                 ('c', '--service kv', 'python3'), ('d', '--service tests', 'python3')):
+                                 ('c', '--service kv', 'python3'), ('d', '--service tests', 'python3'),
+                                 ('e', '--lang c', 'GITHUB_PATH'), ('f', '--lang python', 'python3'),
+                                 ('g', '--lang go', 'golang'), ('h', '--lang java', 'jdk'),
+                                 ('i', '--lang java --sdk', 'jdk'), ('j', '--lang rust', 'cargo')):
         execute(PROGRAM, 'sim', 'new', name, *words.split())
         execute('git', 'init', '-q', name)
-        check('sim run found' not in execute('make', '-nC', name, 'test'), f'{words} replays an empty folder')
+        check(' run found' not in execute('make', '-nC', name, 'test'), f'{words} replays an empty folder')
         Path(name, 'found').mkdir()
         Path(name, 'found/saved.scn').touch()
         execute('git', '-C', name, 'check-ignore', 'found/saved.scn', code=1)
         expect_text(words, execute('make', '-nC', name, 'test', 'SEED=7', 'BUDGET=9m'),
-                    r'(?s)sim run found .*--seeds 7\.\. --budget 9m .*--save found')
+                    r'(?s) run found .*--seeds 7\.\. --budget 9m .*--save found')
         expect_text(words, Path(name, '.github/workflows/terrarium.yml').read_text(), f'- run: .*{package}')
         expect_text(words, Path(name, 'README.md').read_text(), 'make replay')
 
@@ -141,6 +144,7 @@ def servers():
         name = 'my' + service.replace('-', '')
         output, _ = shell(f'terrarium sim new {name} --service {service} && make -C {name} smoke')
         check('no effect' not in output and 'warning' not in output, output)
+        expect_text('the smoke test', output, r'n1 +crash .*power')
         expect_text('the scenario', Path(name, 'search.scn').read_text(), f'service={service}')
         if service == 'kv' or LONG:
             search = f'cd {name} && terrarium sim fuzz search.scn --programs {name}.programs --strict --plain --jobs 1'

@@ -13,6 +13,6 @@ cd "$work"
 for language in "$@"; do
     "$program" sim new "mine$language" --lang "$language"
     make -C "mine$language" bug
-    [ "$(grep -vcE '^(#|release )' "mine$language"/found/one-holder-*.scn)" -le 10 ] || { echo "languages: $language: the finding is longer than 10 lines"; exit 1; }
-    grep -q '</svg>' "mine$language/found/bug.svg"
+    [ "$(grep -vcE '^(#|release )' "mine$language"/planted/one-holder-*.scn)" -le 10 ] || { echo "languages: $language: the finding is longer than 10 lines"; exit 1; }
+    grep -q '</svg>' "mine$language/planted/bug.svg"
 done

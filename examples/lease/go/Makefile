@@ -1,16 +1,31 @@
-# `make test` runs all tests. Use it in CI.
-# `make bug` enables a deliberate bug, finds it by fuzzing, shrinks the failing scenario and draws a diagram in found/.
+# `make test` runs the targets smoke, replay and search, and fails if one of them does. README.md explains them.
+# `make bug` enables a deliberate bug, finds it by fuzzing, shrinks the failing scenario and draws a diagram in planted/.
+RUN = ./lease
+WORLDS ?= 1000
+# The first seed. With a BUDGET, such as 5m, the search runs for that time instead of for WORLDS worlds.
+SEED ?= 1
+SEEDS = $(SEED)..$(if $(BUDGET), --budget $(BUDGET),$$(($(SEED) + $(WORLDS) - 1)))
+
 lease: $(wildcard *.go */*.go) go.mod
 	go build -o lease .
 
-test: lease
-	./lease run --quiet scenarios/*.scn
-	./lease twice scenarios/first.scn
-	./lease fuzz --seeds 1..1000
-	./lease mutants
+test: smoke replay search
+
+smoke: lease
+	$(RUN) run --quiet scenarios/*.scn
+	$(RUN) twice scenarios/first.scn
+	$(RUN) mutants
+
+# For each saved finding, this says whether its bug is fixed.
+replay: lease
+	$(if $(wildcard found/*.scn),$(RUN) run found --quiet)
+
+search: lease
+	$(RUN) fuzz --seeds $(SEEDS) --findings 1 --save found
 
 bug: lease
-	./lease fuzz --with bug=forgets --seeds 1..5000 --findings 1 --save found || test $$? = 1
-	./lease run found/*.scn --plot found/bug.svg || test $$? = 1
+	$(RUN) fuzz --with bug=forgets --seeds 1..5000 --findings 1 --save planted || test $$? = 1
+	$(RUN) run planted/*.scn --plot planted/bug.svg || test $$? = 1
 
-.PHONY: test bug
+.PHONY: test smoke replay search bug
+.NOTPARALLEL:

@@ -1,18 +1,31 @@
-# `make test` runs all tests. Use it in CI.
-# `make bug` enables a deliberate bug, finds it by fuzzing, shrinks the failing scenario and draws a diagram in found/.
+# `make test` runs the targets smoke, replay and search, and fails if one of them does. README.md explains them.
+# `make bug` enables a deliberate bug, finds it by fuzzing, shrinks the failing scenario and draws a diagram in planted/.
 RUN = cargo run --quiet --
+WORLDS ?= 500
+# The first seed. With a BUDGET, such as 5m, the search runs for that time instead of for WORLDS worlds.
+SEED ?= 1
+SEEDS = $(SEED)..$(if $(BUDGET), --budget $(BUDGET),$$(($(SEED) + $(WORLDS) - 1)))
 
 build:
 	cargo build
 
-test: build
+test: smoke replay search
+
+smoke: build
 	$(RUN) run --quiet scenarios/*.scn
 	$(RUN) twice scenarios/first.scn
-	$(RUN) fuzz --seeds 1..500
 	$(RUN) mutants
 
-bug: build
-	$(RUN) fuzz --with bug=forgets --seeds 1..5000 --findings 1 --save found || test $$? = 1
-	$(RUN) run found/*.scn --plot found/bug.svg || test $$? = 1
+# For each saved finding, this says whether its bug is fixed.
+replay: build
+	$(if $(wildcard found/*.scn),$(RUN) run found --quiet)
 
-.PHONY: build test bug
+search: build
+	$(RUN) fuzz --seeds $(SEEDS) --findings 1 --save found
+
+bug: build
+	$(RUN) fuzz --with bug=forgets --seeds 1..5000 --findings 1 --save planted || test $$? = 1
+	$(RUN) run planted/*.scn --plot planted/bug.svg || test $$? = 1
+
+.PHONY: test smoke replay search bug build
+.NOTPARALLEL:
