@@ -29,6 +29,7 @@ enum fuzz_option {
     FUZZ_PROFILE,
     FUZZ_OMIT,
     FUZZ_ONLY,
+    FUZZ_AVOID,
     FUZZ_SERVERS,
     FUZZ_FAULTY,
     FUZZ_ENUMERATE,
@@ -65,6 +66,9 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_ONLY] = {"only", 0, "KIND",
                    "omit every Byzantine behaviour but this one, or all with `none`;\n"
                    "exact-timers and exact-nearby-1 to -3 repeat a world without timer-slack="},
+    [FUZZ_AVOID] = {"avoid", 0, "PAIR",
+                    "with programs: do not inject this fault at this event, such as\n"
+                    "'eio reads \"log\"'; --probes lists the pairs (repeatable)"},
     [FUZZ_SERVERS] = {"servers", 0, "N",
                       "number of voting servers (default: 1, 3 or 5, chosen at random)"},
     [FUZZ_FAULTY] = {"faulty", 0, "N",
@@ -147,6 +151,13 @@ static bool option_set(struct campaign_settings *settings, enum fuzz_option opti
         return campaign_kinds_parse("--omit", value, &settings->ask.omit);
     case FUZZ_ONLY:
         return campaign_only_parse(value, &settings->only);
+    case FUZZ_AVOID:
+        if (!avoided_add(&settings->avoided, value)) {
+            fprintf(cli_message(), "--avoid: expected at most %u pairs; use --omit for more\n",
+                    AVOIDED_MAX);
+            return false;
+        }
+        return true;
     case FUZZ_TABLE:
         return cli_number("table", value, 0, UINT32_MAX, &settings->table);
     case FUZZ_REPORT:
@@ -514,6 +525,10 @@ static int run_seeds(struct campaign_settings *settings)
         settings->ask.late_timers = calibration.learned.ticks && !settings->byzantine &&
                                     settings->only == CAMPAIGN_ROW_SEVERAL;
     }
+    if (!stop_asked() && !avoided_are_known(&settings->avoided, settings->ask.calibration)) {
+        return CLI_USAGE;
+    }
+    settings->ask.avoided = &settings->avoided;
     if (!settings->print) {
         return random_search(settings);
     }

@@ -21,8 +21,11 @@ const char *finding_put_title(const char *name, const struct run_story *story,
 /* The same for the failure of a run. */
 const char *finding_put_title_of(const struct scenario *scenario, const struct run_report *report,
                                  char title[FINDING_TITLE_BYTES]);
-/* Are two failures with the same name in the same group? */
-bool finding_same_group(const struct run_story *one, const struct run_story *other);
+/* Append the guess about the decisive fault to a title. It separates the groups of a search, but
+ * shrinking and the test of a fix ignore it. */
+const char *finding_add_decisive(const struct run_story *story, char title[FINDING_TITLE_BYTES]);
+/* Do two failures with the same name have the same title? */
+bool finding_same_title(const struct run_story *one, const struct run_story *other);
 /* Does the cause have the remark about a failed fsync? That is a guess. It separates groups, but is
  * no part of the identity of a finding, so the next two functions ignore it. */
 bool finding_is_guessed(const char *cause);

@@ -1,17 +1,26 @@
 #include "sim/finding/groups.h"
 
+#include "base/ensure.h"
+
 #include <stdio.h>
 
 bool finding_group_has(const struct finding_group *group, const char *name,
                        const struct run_story *story)
 {
-    return strcmp(group->name, name) == 0 && finding_same_group(&group->story, story);
+    return strcmp(group->name, name) == 0 && finding_same_title(&group->story, story) &&
+           strcmp(group->story.decisive, story->decisive) == 0;
 }
 
 const char *finding_group_title(const struct finding_group *group, char title[FINDING_TITLE_BYTES])
 {
     return finding_put_title(group->name, group->shrunk != NULL ? group->shrunk : &group->story,
                              title);
+}
+
+const char *finding_group_label(const struct finding_group *group, char label[FINDING_TITLE_BYTES])
+{
+    (void)finding_group_title(group, label);
+    return finding_add_decisive(&group->story, label);
 }
 
 bool finding_groups_have_unguessed(const struct finding_groups *groups,
@@ -38,6 +47,7 @@ struct finding_group *finding_group_of(struct finding_groups *groups, const char
             return &groups->at[i];
         }
     }
+    ENSURE(groups->count <= FINDING_GROUPS_MAX);
     if (groups->count == FINDING_GROUPS_MAX) {
         return NULL;
     }
@@ -54,6 +64,7 @@ struct finding_group *finding_groups_add(struct finding_groups *groups,
     const uint64_t count = group == NULL ? 0 : group->count;
 
     if (group != NULL) {
+        ENSURE(finding_group_has(group, more->name, &more->story));
         *group = count == 0 || more->first_seed < group->first_seed ? *more : *group;
         group->count = count + more->count;
     }

@@ -133,7 +133,8 @@ uint32_t known_find(const struct known_findings *known, const char *name,
 {
     char title[FINDING_TITLE_BYTES];
 
-    finding_put_title(name, story, title);
+    (void)finding_put_title(name, story, title);
+    (void)finding_add_decisive(story, title);
     for (uint32_t i = 0; i < known->count; i++) {
         if (matches(story, title, known->at[i].text)) {
             return i;

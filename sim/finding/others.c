@@ -1,5 +1,6 @@
 #include "sim/finding/others.h"
 
+#include "base/ensure.h"
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "sim/finding/groups.h"
@@ -125,6 +126,7 @@ static uint64_t weight(const struct others_group *group, uint32_t feature)
     const uint64_t percent = 100 * group->counts[feature] / group->findings;
     const uint64_t common = percent * percent * percent / 10000;
 
+    ENSURE(percent <= 100);
     return 1 + common + (feature < FAULT_FEATURES ? 0 : (100 - percent) / 4);
 }
 
@@ -187,6 +189,7 @@ void others_add(struct others *others, const struct finding_group *finding)
         group->next = others->groups;
         others->groups = group;
     }
+    ENSURE(group->kept_count <= KEPT);
     it = &group->kept[group->kept_count++];
     *it = (struct candidate){.finding = *finding};
     find_features(it);

@@ -1,5 +1,6 @@
 #include "sim/finding/signature.h"
 
+#include "base/ensure.h"
 #include "base/hash.h"
 #include "sim/programs/layer/layer.h"
 
@@ -81,13 +82,38 @@ static bool same_panic(const char *a, const char *b)
     }
 }
 
-bool finding_is_preserved(const struct finding_signature *a, const struct finding_signature *b)
+static bool is_same_failure(const struct finding_signature *candidate,
+                            const struct finding_signature *original)
 {
-    return a->result == b->result && a->title == b->title &&
-           finding_same_cause(a->cause, b->cause) &&
-           (finding_is_guessed(b->cause) || !finding_is_guessed(a->cause)) &&
-           (b->known || !a->known) && strcmp(a->why, b->why) == 0 && (b->lost || !a->lost) &&
-           a->honest_stopped <= b->honest_stopped && (b->unhealed || !a->unhealed) &&
-           (strcmp(a->words, b->words) == 0 ||
-            (a->result == RUN_DEFECT && same_panic(a->words, b->words)));
+    const bool same_name =
+        strcmp(candidate->words, original->words) == 0 ||
+        (candidate->result == RUN_DEFECT && same_panic(candidate->words, original->words));
+
+    return same_name && candidate->result == original->result &&
+           candidate->title == original->title &&
+           finding_same_cause(candidate->cause, original->cause) &&
+           strcmp(candidate->why, original->why) == 0;
+}
+
+static bool gains_guess(const struct finding_signature *candidate,
+                        const struct finding_signature *original)
+{
+    return finding_is_guessed(candidate->cause) && !finding_is_guessed(original->cause);
+}
+
+/* Would the user or the guest's claim excuse the candidate more than the original? */
+static bool gains_excuse(const struct finding_signature *candidate,
+                         const struct finding_signature *original)
+{
+    return (candidate->known && !original->known) || (candidate->lost && !original->lost) ||
+           (candidate->unhealed && !original->unhealed) ||
+           candidate->honest_stopped > original->honest_stopped;
+}
+
+bool finding_is_preserved(const struct finding_signature *candidate,
+                          const struct finding_signature *original)
+{
+    ENSURE(run_is_failure(original->result));
+    return is_same_failure(candidate, original) && !gains_guess(candidate, original) &&
+           !gains_excuse(candidate, original);
 }

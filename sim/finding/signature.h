@@ -21,7 +21,8 @@ struct finding_signature {
 
 void finding_sign(const struct scenario *scenario, const struct run_report *report,
                   struct finding_signature *signature);
-/* `a` is the candidate, and `b` the original. The candidate may lack a guessed cause. */
-bool finding_is_preserved(const struct finding_signature *a, const struct finding_signature *b);
+/* The original must have failed. The candidate may lack a guessed cause. */
+bool finding_is_preserved(const struct finding_signature *candidate,
+                          const struct finding_signature *original);
 
 #endif

@@ -1,6 +1,7 @@
 /* title.c - the title of a failure, which identifies its group. */
 #include "sim/finding/finding.h"
 
+#include "base/ensure.h"
 #include "sim/programs/layer/layer.h"
 #include "sim/support/demangle.h"
 #include "sim/support/portable.h"
@@ -62,7 +63,20 @@ const char *finding_put_title_of(const struct scenario *scenario, const struct r
     return finding_put_title(buffer, report->story == NULL ? &none : report->story, title);
 }
 
-bool finding_same_group(const struct run_story *one, const struct run_story *other)
+const char *finding_add_decisive(const struct run_story *story, char title[FINDING_TITLE_BYTES])
+{
+    const size_t len = strlen(title);
+    struct text rest;
+
+    ENSURE(len < FINDING_TITLE_BYTES);
+    text_init(&rest, title + len, FINDING_TITLE_BYTES - len);
+    if (story->decisive[0] != 0) {
+        text_format(&rest, ", probably from %s", story->decisive);
+    }
+    return title;
+}
+
+bool finding_same_title(const struct run_story *one, const struct run_story *other)
 {
     return is_same_portable(one->cause, other->cause) && strcmp(one->kind, other->kind) == 0 &&
            is_same_portable(one->frame, other->frame);

@@ -20,7 +20,7 @@ void findings_print_count(FILE *out, const struct finding_group *group)
     char title[FINDING_TITLE_BYTES];
 
     fprintf(out, "%8llu  %s (first: seed %llu)\n", (unsigned long long)group->count,
-            finding_group_title(group, title), (unsigned long long)group->first_seed);
+            finding_group_label(group, title), (unsigned long long)group->first_seed);
 }
 
 void findings_print_file(FILE *out, const struct finding_group *group)

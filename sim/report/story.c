@@ -361,6 +361,7 @@ void cli_story_json(struct json *json, const struct run_story *story)
     json_lines(json, "first_error", &story->first_error, story->first_error.text[0] != 0);
     json_put_str(json, "kind", story->kind);
     json_put_str(json, "frame", story->frame);
+    json_put_str(json, "decisive", story->decisive);
     json_put_str(json, "servers", story->states);
     json_put_str(json, "errors", story->errors);
     json_lines(json, "repeated", &story->repeated, story->repeated.text[0] != 0);
@@ -481,6 +482,7 @@ void cli_story_read(const struct json_value *object, struct run_story *story)
     (void)read_lines(object, "first_error", &story->first_error, 1);
     cli_json_line(object, "kind", story->kind, sizeof(story->kind));
     cli_json_line(object, "frame", story->frame, sizeof(story->frame));
+    cli_json_line(object, "decisive", story->decisive, sizeof(story->decisive));
     cli_json_line(object, "servers", story->states, sizeof(story->states));
     cli_json_line(object, "errors", story->errors, sizeof(story->errors));
     (void)read_lines(object, "repeated", &story->repeated, 1);

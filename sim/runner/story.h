@@ -89,6 +89,10 @@ struct run_story {
     char kind[RUN_STORY_CAUSE_BYTES];   /* "stale read", or a checker's title; may be empty */
     char details[RUN_STORY_TEXT_BYTES]; /* of an assertion; may be empty */
     char features[FEATURES_BYTES];      /* of the `cluster` line; may be empty */
+    /* Two guesses of runner_suspect.h: a kind of fault such as "a torn write", and the number of
+     * the line with a triggered fault. They may be empty and 0. */
+    char decisive[24];
+    uint32_t suspect_line;
     uint64_t at_us;
     uint64_t since_us; /* of the first symptom, such as a failed start; at most `at_us` */
     char process[32];  /* the blamed one; empty if that is unknown */

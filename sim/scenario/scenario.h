@@ -377,6 +377,12 @@ void scenario_print_time(struct text *out, int64_t time_us);
 struct decimal scenario_time_text(int64_t time_us);
 /* Does this `fuzz` line have faults that occur at random times? */
 bool scenario_fuzz_is_timed(const struct scn_line *fuzz);
+/* The text from the first to the last token of a line that has any. */
+struct span scn_line_words(const struct scn_line *line);
+/* The `on` or `before` line directly above this action, or above `at +0s` with an action. Otherwise
+ * NULL, also if `line` is NULL. */
+const struct scn_line *scenario_trigger_of(const struct scenario *scenario,
+                                           const struct scn_line *line);
 /* Does the line compare what programs print with what they print later? `once` does not count,
  * because silence can be its right answer. */
 bool scenario_compares_output(const struct scenario *scenario, const struct scn_line *line);

@@ -192,8 +192,12 @@ def costly_starts():
     client = store()[2:]
     Path('base.scn').write_text('cluster programs nodes=1 service=kv\n')
     expect('a few more calls', lines(30, 2), lines(1, 2))
-    check(len(lines(2000, 2)) < len(lines(1, 2)) / 2, 'a mixed world must be much shorter')
-    expect('an aimed world', lines(2000, 4), lines(1, 4))
+    check(len(lines(2000, 7)) < len(lines(1, 10)) / 2, 'a mixed world must be much shorter')
+    check(not any(' as Hit ' in line for line in lines(1, 1)), 'the first world of a cheap server is aimed')
+    check(any(' as Hit ' in line for line in lines(2000, 1)), 'the first world of a costly server is not aimed')
+    cheap = sum(len(lines(1, seed)) for seed in range(1, 40, 8))
+    costly = sum(len(lines(2000, seed)) for seed in range(6, 40, 8))
+    check(costly < 0.8 * cheap, f'scattered worlds have {costly} lines instead of {cheap}')
 
 
 def large_values():

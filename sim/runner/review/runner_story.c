@@ -6,6 +6,7 @@
 #include "sim/runner/faults/runner_log.h"
 #include "sim/runner/review/runner_attack.h"
 #include "sim/runner/review/runner_causes.h"
+#include "sim/runner/review/runner_suspect.h"
 #include "sim/runner/runner_hooks.h"
 #include "sim/support/protocol_traits.h"
 
@@ -229,6 +230,7 @@ const struct run_story *run_tell_story(struct run *run, const struct run_report 
     text_init(&text, story->features, sizeof(story->features));
     text_span(&text, run->scenario->common_args[SCN_CLUSTER_FEATURES].text);
     run_tell_causes(run, tell_suspect(run, &found, story), story);
+    run_tell_suspect_fault(run, story);
     if (found.at_us == sim_now(run->sim)) {
         tell_states(run, &found, story);
     }

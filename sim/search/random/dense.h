@@ -156,6 +156,8 @@ void dense_act_in_outage(struct dense *dense);
 
 /* Only for a dense_system that has clients. */
 void dense_put_client_episode(struct dense *dense);
+/* For the client programs of a service. */
+void dense_put_contention_episode(struct dense *dense);
 
 /* ---- dense_locking.c ---- */
 

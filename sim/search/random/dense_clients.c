@@ -1,9 +1,10 @@
-/* dense_clients.c - the episode that hits the applications of a system, instead of its servers. */
+/* dense_clients.c - the episodes that hit the clients of a system, instead of its servers. */
 #include "base/array.h"
 #include "sim/search/random/dense.h"
 
 #define LONG_LEAST_MS 8000u /* outages in this range outlast a usual session timeout */
 #define LONG_MOST_MS  45000u
+#define BRIEF_MOST_MS 1500u /* a few of these pauses outlast the usual timeout of a request */
 
 /* At a message, a broken connection leaves the client unsure whether its request took effect. */
 static const struct random_row at_events[] = {
@@ -55,4 +56,16 @@ void dense_put_client_episode(struct dense *dense)
         put_short_strike(dense);
     }
     put_long_strike(dense);
+}
+
+/* Between its message and its next step, the other clients change what this one has cached, or
+ * what it will retry. The pauses of several clients may overlap. */
+void dense_put_contention_episode(struct dense *dense)
+{
+    const uint64_t for_ms = draws_spread(&dense->world->draws, 4, BRIEF_MOST_MS);
+
+    dense->world->focus = span_text("Struck");
+    dense_await_soon(dense, "[on|before] clients as <focus> [sends|receives] any");
+    dense_put_action(dense, "pause <focus> for #ms", for_ms);
+    dense_wait(dense, draws_between(&dense->world->draws, for_ms / 4, for_ms));
 }

@@ -16,6 +16,7 @@
 #include "sim/support/traits.h"
 #include "sim/world/impact.h"
 
+struct avoided_pairs;
 struct calibration;
 struct dense_request;
 struct dense_system;
@@ -45,6 +46,7 @@ struct world_options {
     uint32_t nearby;                       /* campaign_parse takes this nearby world; 0: none */
     const struct scenario *base;           /* lines for every world with programs; or NULL */
     const struct calibration *calibration; /* for dense worlds; or NULL */
+    const struct avoided_pairs *avoided;   /* campaign_parse leaves them out; or NULL */
     const struct dense_request *request;   /* set only by dense_system.c */
 };
 

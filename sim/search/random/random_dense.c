@@ -3,38 +3,36 @@
 #include "sim/search/random/random_dense.h"
 
 #include "base/array.h"
+#include "base/ensure.h"
 #include "base/minmax.h"
 #include "sim/scenario/scenario.h"
 #include "sim/search/random/dense.h"
 
-#define FAILOVER_FIXED_MS  2000u
-#define FAILOVER_LEAST_MS  500u
-#define LONG_OUTAGE_MS     60000u
-#define LONG_OUTAGE_EVERY  8u /* of the seeds; by chance, a short campaign might get none */
-#define PACE_BUSY          160u
-#define LINGER_RATE_MAX    10u /* operations per second */
-#define SETTLE_MS          1000u
-#define LENGTH_MAX_MS      110000u /* in which episodes begin, even if a failover is slow */
-#define LENGTH_TESTS_MS    20000u  /* the same with test templates, whose drivers set the load */
-#define CALIBRATION_GAP_MS 80u     /* between the operations of a dense_system */
-#define TXN_COST           6u      /* the round trips of a burst of transactions, roughly */
-#define OWN_WRITE_MS       250u    /* assumed for the workload of the user's file */
-#define WALK_EPISODES      14u
-#define OPERATOR_EPISODES  12u
-#define GROWTH_EPISODES    24u
-#define HOLD_TURN          4u /* of the seeds; its worlds are short */
-#define PAIRS_SHORT        7u /* they take about LENGTH_TESTS_MS */
-#define UNUSUAL_PAIRS      4u
-#define PACE_OPERATOR      6u
-#define CALM_RATE          12u /* operations per second, as in the calibration */
-#define PACE_CALM_MAX      24u
+#define FAILOVER_FIXED_MS   2000u
+#define FAILOVER_LEAST_MS   500u
+#define LONG_OUTAGE_MS      60000u
+#define LONG_OUTAGE_EVERY   8u /* of the turns; by chance, a short campaign might get none */
+#define PACE_BUSY           160u
+#define LINGER_RATE_MAX     10u /* operations per second */
+#define SETTLE_MS           1000u
+#define LENGTH_MAX_MS       110000u /* in which episodes begin, even if a failover is slow */
+#define LENGTH_TESTS_MS     20000u  /* the same with test templates, whose drivers set the load */
+#define CALIBRATION_GAP_MS  80u     /* between the operations of a dense_system */
+#define TXN_COST            6u      /* the round trips of a burst of transactions, roughly */
+#define OWN_WRITE_MS        250u    /* assumed for the workload of the user's file */
+#define WALK_EPISODES       14u
+#define OPERATOR_EPISODES   12u
+#define GROWTH_EPISODES     24u
+#define CONTENTION_EPISODES 40u
+#define PAIRS_SHORT         7u /* they take about LENGTH_TESTS_MS */
+#define UNUSUAL_PAIRS       4u
+#define PACE_OPERATOR       6u
+#define CALM_RATE           12u /* operations per second, as in the calibration */
+#define PACE_CALM_MAX       24u
 /* The CPU time of a world, in operations. Even without any, each failover time costs heartbeats,
  * elections and restarts. */
 #define WORLD_COST 1200u
 #define IDLE_COST  25u
-/* A native server loads its code with about 100 calls, and a JVM with 500 to several thousand. */
-#define COSTLY_START_CALLS 400u
-#define START_WEIGHT_MAX   4u
 
 #define KINDS_CALM   (KINDS_CRASH | BIT(PAUSE) | BIT(CUT) | BIT(BREAK) | KINDS_DISK)
 #define KINDS_OUTAGE (BIT(CRASH) | BIT(POWER) | BIT(CUT))
@@ -70,7 +68,7 @@ kind_set random_dense_kinds(struct world *world, kind_set all)
         kinds = BIT(EPISODE) | KINDS_CALM;
     }
     kinds |= world->style == STYLE_GROWTH ? BIT(GROWTH) : 0;
-    kinds |= world->ask->seed % STYLE_CYCLE == HOLD_TURN ? BIT(LASTING_HOLD) : 0;
+    kinds |= random_turn(world->ask) % STYLE_CYCLE == TURN_FEW_PAIRS ? BIT(LASTING_HOLD) : 0;
     /* A restart repairs whatever an action has left behind in memory. */
     if (world->style == STYLE_OPERATOR && (all & BIT(CUT)) != 0 && draws_one_in(&world->draws, 2)) {
         kinds = BIT(EPISODE) | BIT(EVENT) | BIT(CUT) | BIT(PAUSE);
@@ -93,18 +91,6 @@ struct plan {
 static uint64_t measured_ms(const struct world *world)
 {
     return world->ask->calibration == NULL ? 0 : world->ask->calibration->failover_ms;
-}
-
-/* Mixed worlds and walks mostly restart servers. If that is costly, they are so many times shorter,
- * and a search reaches its aimed worlds in time. The steps are coarse, so that a few calls more on
- * another host do not change the worlds. */
-static uint64_t start_weight(const struct world *world)
-{
-    const struct calibration *calibration = world->ask->calibration;
-    const uint64_t weight =
-        1 + (calibration == NULL ? 0 : calibration->restart_calls / COSTLY_START_CALLS);
-
-    return MIN(weight, START_WEIGHT_MAX);
 }
 
 static bool has_run_line(const struct world *world)
@@ -143,13 +129,15 @@ static struct plan plan_of(struct world *world)
     plan.operations = pace_of(world);
     if (world->style == STYLE_OPERATOR) {
         plan.operations = PACE_OPERATOR;
+    } else if (world->style == STYLE_CONTENTION) {
+        plan.operations = PACE_BUSY;
     } else if (world->style != STYLE_MIXED) {
         plan.operations = CALM_RATE * plan.failover_ms / 1000;
         plan.operations = MIN(plan.operations, PACE_CALM_MAX);
     }
     plan.length_ms = plan.failover_ms * WORLD_COST / (plan.operations + IDLE_COST);
     plan.length_ms /= random_has_transactions(world) ? TXN_COST : 1;
-    plan.length_ms = MIN(plan.length_ms, LENGTH_MAX_MS) / start_weight(world);
+    plan.length_ms = MIN(plan.length_ms, LENGTH_MAX_MS) / random_start_weight(world->ask);
     if (random_has_tests(world->ask) && plan.length_ms > LENGTH_TESTS_MS) {
         plan.length_ms = LENGTH_TESTS_MS;
     }
@@ -158,7 +146,7 @@ static struct plan plan_of(struct world *world)
         plan.failover_ms =
             plan.failover_ms < plan.length_ms / 4 ? plan.failover_ms : plan.length_ms / 4 + 1;
     }
-    if (world->ask->seed % LONG_OUTAGE_EVERY == 0 &&
+    if (random_turn(world->ask) % LONG_OUTAGE_EVERY == 0 &&
         (!has_run_line(world) || plan.length_ms > 2ull * LONG_OUTAGE_MS)) {
         plan.long_outage_ms = draws_between(&world->draws, LONG_OUTAGE_MS, 3 * LONG_OUTAGE_MS / 2);
     }
@@ -171,26 +159,44 @@ static struct plan plan_of(struct world *world)
 /* ---- the workload ---- */
 
 /* With few keys, operations conflict. With many, a lost write is not overwritten before a read. */
+static const char *keys_of(const struct world *world)
+{
+    if (world->form == FORM_CALIBRATION) {
+        return " keys=4";
+    }
+    switch (world->style) {
+    case STYLE_MIXED:
+        return " keys=[1..31]";
+    case STYLE_GROWTH:
+        return " keys=64";
+    case STYLE_CONTENTION:
+        return " keys=[1..3]";
+    case STYLE_FEW_PAIRS:
+    case STYLE_MANY_PAIRS:
+    case STYLE_OPERATOR:
+    case STYLE_WALK:
+        return " keys=[24..31]";
+    }
+    UNREACHABLE();
+}
+
 void random_write_dense_workload(struct world *world, const char *line)
 {
     const struct plan plan = plan_of(world);
     const bool fixed = world->form == FORM_CALIBRATION;
     const char *own_options = txn_options(world);
+    const bool is_crowded =
+        own_options != NULL || random_is_busy(world) || world->style == STYLE_CONTENTION;
     uint64_t clients;
 
     random_part_enter(&world->draws, PART_DENSE_WORKLOAD);
-    clients = own_options != NULL || random_is_busy(world) || draws_one_in(&world->draws, 6)
-                  ? draws_between(&world->draws, 4, 6)
-                  : 3;
+    clients = is_crowded || draws_one_in(&world->draws, 6) ? draws_between(&world->draws, 4, 6) : 3;
     (void)random_put_if(world, 0, "workload  clients=# every=#ms",
                         fixed ? NUMBERS(3, 250)
                               : NUMBERS(clients, plan.failover_ms * clients / plan.operations + 1));
     random_put(world, own_options != NULL ? own_options : "");
     if (own_options == NULL && strstr(line, " keys=") != NULL) {
-        random_put(world, fixed                          ? " keys=4"
-                          : world->style == STYLE_MIXED  ? " keys=[1..31]"
-                          : world->style == STYLE_GROWTH ? " keys=64"
-                                                         : " keys=[24..31]");
+        random_put(world, keys_of(world));
     }
     if (own_options == NULL && strstr(line, " reads=") != NULL) {
         random_put(world, fixed ? " reads=20%" : " reads=[20|35|50]%");
@@ -354,7 +360,7 @@ static void put_only_operator(struct dense *dense, const struct plan *plan)
 
 static void put_walk(struct dense *dense, const struct plan *plan)
 {
-    const uint64_t episodes = WALK_EPISODES / start_weight(dense->world);
+    const uint64_t episodes = WALK_EPISODES / random_start_weight(dense->world->ask);
 
     put_operator(dense, plan, 0);
     random_part_enter(&dense->world->draws, PART_CALM);
@@ -368,7 +374,7 @@ static void put_walk(struct dense *dense, const struct plan *plan)
 
 static void put_growth(struct dense *dense, const struct plan *plan)
 {
-    const uint64_t episodes = GROWTH_EPISODES / start_weight(dense->world);
+    const uint64_t episodes = GROWTH_EPISODES / random_start_weight(dense->world->ask);
 
     for (uint32_t i = 0; i < episodes && has_time(dense, plan); i++) {
         random_part_enter_variant(&dense->world->draws, PART_EPISODES, i);
@@ -378,14 +384,23 @@ static void put_growth(struct dense *dense, const struct plan *plan)
     put_operator(dense, plan, 0);
 }
 
+static void put_contention(struct dense *dense, const struct plan *plan)
+{
+    for (uint32_t i = 0; i < CONTENTION_EPISODES && dense->expected_ms < plan->length_ms; i++) {
+        random_part_enter_variant(&dense->world->draws, PART_EPISODES, i);
+        dense_put_contention_episode(dense);
+    }
+    put_operator(dense, plan, 0);
+}
+
 /* A long world spreads the cost of the first start over many faults. Without that cost, a world of
  * test templates may as well be short, which makes its finding cheaper to shrink and to replay. */
-static uint64_t pairs_of_seed(const struct dense *dense, uint64_t seed)
+static uint64_t pairs_of_turn(const struct dense *dense, uint64_t turn)
 {
     static const uint8_t counts[] = {
         [STYLE_FEW_PAIRS] = 4, [STYLE_MANY_PAIRS] = 24, [STYLE_WALK] = 10};
     const struct world_options *ask = dense->world->ask;
-    const enum dense_style style = random_style_of_seed(ask, seed);
+    const enum dense_style style = random_style_of_turn(ask, turn);
     const uint64_t count = style == STYLE_WALK && dense_can_walk(dense) ? 0 : counts[style];
 
     return random_has_tests(ask) && random_base_skips_first_start(ask->base)
@@ -393,16 +408,23 @@ static uint64_t pairs_of_seed(const struct dense *dense, uint64_t seed)
                : count;
 }
 
+static uint64_t pairs_before_turn(const struct dense *dense, uint64_t turn)
+{
+    uint64_t count = 0;
+
+    for (uint64_t other = 0; other < STYLE_CYCLE; other++) {
+        count += pairs_of_turn(dense, other) * (turn / STYLE_CYCLE + (other < turn % STYLE_CYCLE));
+    }
+    return count;
+}
+
 /* Each seed continues in the list of pairs where the previous one has stopped. */
 static uint64_t first_pair(const struct dense *dense)
 {
-    const uint64_t seed = dense->world->ask->seed;
-    uint64_t number = 0;
+    const uint64_t turn = random_turn(dense->world->ask);
+    const uint64_t turn_of_seed_1 = turn - dense->world->ask->seed + 1;
 
-    for (uint64_t other = 0; other < STYLE_CYCLE; other++) {
-        number += pairs_of_seed(dense, other) * (seed / STYLE_CYCLE + (other < seed % STYLE_CYCLE));
-    }
-    return number;
+    return pairs_before_turn(dense, turn) - pairs_before_turn(dense, turn_of_seed_1);
 }
 
 /* Afterwards, neither an election nor a restart repairs the last server that was hit. */
@@ -411,7 +433,7 @@ static void put_pairs(struct dense *dense, const struct plan *plan)
     struct world *world = dense->world;
     const struct calibration *calibration = world->ask->calibration;
     const kind_set unusual = random_unusual_kinds();
-    const uint64_t count = pairs_of_seed(dense, world->ask->seed);
+    const uint64_t count = pairs_of_turn(dense, random_turn(world->ask));
     const uint64_t first = first_pair(dense);
 
     put_operator(dense, plan, 0);
@@ -464,6 +486,8 @@ void random_write_episodes(struct world *world)
         put_only_operator(&dense, &plan);
     } else if (world->style == STYLE_GROWTH) {
         put_growth(&dense, &plan);
+    } else if (world->style == STYLE_CONTENTION) {
+        put_contention(&dense, &plan);
     } else if (world->style == STYLE_WALK && dense_can_walk(&dense)) {
         put_walk(&dense, &plan);
     } else if (world->style != STYLE_MIXED &&

@@ -34,6 +34,8 @@ bool random_write_restart(struct world *world);
 bool random_may_pad(const struct world *world);
 /* Can the workload make the data grow? That of the other services does so in every world. */
 bool random_may_grow(const struct world *world);
+/* Can it make the client programs compete for a few keys? */
+bool random_may_contend(const struct world *world);
 void random_choose_value_bytes(struct world *world);
 /* Add that size to the `workload` line. */
 void random_add_value_bytes(struct world *world);

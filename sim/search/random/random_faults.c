@@ -58,6 +58,7 @@ void random_write_faults(void *context)
             continue;
         }
         count = draws_spread(&world->draws, 1, world->draws.parts[PART_FAULTS].items);
+        count = random_scale_down(world, count);
         for (uint64_t i = 1; i <= count; i++) {
             uint64_t at_ms;
 

@@ -9,8 +9,10 @@
 #include "sim/search/random/random_dense.h"
 
 #define SCATTERED_EVERY 4u /* of the seeds of programs that have no calm worlds */
-#define GROWTH_EVERY    (UINT64_C(2) * STYLE_CYCLE)
-#define GROWTH_TURN     14u /* in place of a mixed world */
+/* These two take the place of a mixed world in every second cycle. */
+#define LONG_CYCLE      (UINT64_C(2) * STYLE_CYCLE)
+#define TURN_CONTENTION 6u
+#define TURN_GROWTH     14u
 
 const char *const random_kind_names[] = {
 #define FAULT(id, text, ...) text,
@@ -357,19 +359,19 @@ bool random_guest_asks_for_locking(const struct world_options *ask)
            (possible(ask) & ~ask->omit & needed) == needed;
 }
 
-/* Applications and Byzantine nodes have episodes of their own. */
-static bool has_calm_worlds(const struct world_options *ask)
+bool random_has_calm_worlds(const struct world_options *ask)
 {
     return !random_tests_locking(ask) && (ask->omit & BIT(EVENT)) == 0 &&
            !(ask->request != NULL && ask->traits.has_applications);
 }
 
-/* The seeds take turns, so that a short campaign has each style. */
-enum dense_style random_style_of_seed(const struct world_options *ask, uint64_t seed)
+enum dense_style random_style_of_turn(const struct world_options *ask, uint64_t turn)
 {
-    static const enum dense_style styles[STYLE_CYCLE] = {
-        [3] = STYLE_WALK, [4] = STYLE_FEW_PAIRS, [5] = STYLE_MANY_PAIRS, [7] = STYLE_OPERATOR};
-    const enum dense_style style = styles[seed % STYLE_CYCLE];
+    static const enum dense_style styles[STYLE_CYCLE] = {[3] = STYLE_WALK,
+                                                         [TURN_FEW_PAIRS] = STYLE_FEW_PAIRS,
+                                                         [5] = STYLE_MANY_PAIRS,
+                                                         [7] = STYLE_OPERATOR};
+    const enum dense_style style = styles[turn % STYLE_CYCLE];
     const bool has_operator = (possible(ask) & ~ask->omit & (BIT(ACTION) | BIT(MEMBERSHIP))) != 0;
 
     return style == STYLE_OPERATOR && !has_operator ? STYLE_WALK : style;
@@ -380,7 +382,7 @@ kind_set random_aimed_kinds(const struct world_options *ask)
     struct dense_request request;
 
     ask = dense_request_make(ask, &request) ? &request.ask : ask;
-    return has_calm_worlds(ask) ? possible(ask) & ~ask->omit : 0;
+    return random_has_calm_worlds(ask) ? possible(ask) & ~ask->omit : 0;
 }
 
 static enum world_form form_of(const struct world_options *ask)
@@ -388,6 +390,7 @@ static enum world_form form_of(const struct world_options *ask)
     const kind_set kinds = possible(ask) & ~ask->omit;
     const bool locking = random_tests_locking(ask);
     const kind_set outages = locking ? BIT(ROUND_CUT) : BIT(CRASH) | BIT(CUT) | BIT(PAUSE);
+    const uint64_t cycle = random_has_calm_worlds(ask) ? STYLE_CYCLE : SCATTERED_EVERY;
 
     if (ask->rounds > 0 || (kinds & BIT(EPISODE)) == 0 || (kinds & outages) == 0) {
         return FORM_SCATTERED;
@@ -398,8 +401,7 @@ static enum world_form form_of(const struct world_options *ask)
     if (locking && ask->calibration != NULL && ask->calibration->failover_ms == 0) {
         return FORM_SCATTERED; /* the servers decide only once, or not without one of them */
     }
-    return ask->seed % (has_calm_worlds(ask) ? STYLE_CYCLE : SCATTERED_EVERY) == 1 ? FORM_SCATTERED
-                                                                                   : FORM_DENSE;
+    return random_turn(ask) % cycle == 1 ? FORM_SCATTERED : FORM_DENSE;
 }
 
 bool random_takes_over(const struct world_options *ask, struct dense_request *request)
@@ -414,6 +416,21 @@ bool random_is_dense(const struct world_options *ask)
     ask = dense_request_make(ask, &request) ? &request.ask : ask;
     return ask->traits.has_programs && random_generator_of(ask->guest) == &random_any &&
            form_of(ask) == FORM_DENSE;
+}
+
+static enum dense_style choose_style(const struct world *world, kind_set allowed)
+{
+    const uint64_t turn = random_turn(world->ask);
+
+    if (turn % LONG_CYCLE == TURN_GROWTH && (allowed & BIT(GROWTH)) != 0 &&
+        random_may_grow(world)) {
+        return STYLE_GROWTH;
+    }
+    if (turn % LONG_CYCLE == TURN_CONTENTION && (allowed & BIT(PAUSE)) != 0 &&
+        random_may_contend(world)) {
+        return STYLE_CONTENTION;
+    }
+    return random_style_of_turn(world->ask, turn);
 }
 
 /* `basic` applies to a row without a share of its own. */
@@ -596,11 +613,8 @@ void random_choose_kinds(struct world *world)
     world->order =
         kind_order_make(first_kinds, ARRAY_COUNT(first_kinds), kinds_of_system(world->ask));
     world->form = form_of(world->ask);
-    if (world->form == FORM_DENSE && has_calm_worlds(world->ask)) {
-        const bool grows = world->ask->seed % GROWTH_EVERY == GROWTH_TURN &&
-                           (all & ~world->ask->omit & BIT(GROWTH)) != 0 && random_may_grow(world);
-
-        world->style = grows ? STYLE_GROWTH : random_style_of_seed(world->ask, world->ask->seed);
+    if (world->form == FORM_DENSE && random_has_calm_worlds(world->ask)) {
+        world->style = choose_style(world, all & ~world->ask->omit);
     }
     if (world->form == FORM_SCATTERED) {
         kinds = choose_scattered(world, all);

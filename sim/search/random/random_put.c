@@ -316,7 +316,8 @@ void random_repeat(struct world *world, enum part_id part, random_fault *put)
     uint64_t count;
 
     random_part_enter(&world->draws, part);
-    count = draws_spread(&world->draws, 1, world->draws.parts[part].items);
+    count =
+        random_scale_down(world, draws_spread(&world->draws, 1, world->draws.parts[part].items));
     for (uint64_t i = 1; i <= count; i++) {
         random_part_enter_item(&world->draws, part, 0, i);
         put(world, draws_between(&world->draws, 1, world->faults_end_ms - 1));

@@ -8,10 +8,9 @@
  * worlds and of their paces, so each of those has exact worlds. */
 #define EXACT_EVERY 5u
 
-/* Scattered worlds must not depend on the calibration, which does not run for them. */
 bool random_has_late_timers(const struct world_options *ask)
 {
-    return ask->late_timers && ask->seed % EXACT_EVERY != 1 && random_is_dense(ask) &&
+    return ask->late_timers && random_turn(ask) % EXACT_EVERY != 1 && random_is_dense(ask) &&
            layers_have(ask->guest, LAYER_CLUSTER) &&
            !random_base_has(ask->base, "cluster", "timer-slack") &&
            (ask->with == NULL || strstr(ask->with, "timer-slack=") == NULL);

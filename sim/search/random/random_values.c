@@ -16,6 +16,11 @@ bool random_may_grow(const struct world *world)
     return random_may_pad(world) && world->guest->service->kind == SERVICE_KV;
 }
 
+bool random_may_contend(const struct world *world)
+{
+    return random_may_pad(world) && !random_has_transactions(world);
+}
+
 /* The calibration knows messages by their size, so the worlds that try most of the pairs keep its
  * values. The other services accumulate theirs, which huge ones would make too costly. */
 void random_choose_value_bytes(struct world *world)
@@ -23,7 +28,7 @@ void random_choose_value_bytes(struct world *world)
     struct draws *draws = &world->draws;
     uint64_t twelfth;
 
-    if (!random_may_pad(world)) {
+    if (!random_may_pad(world) || world->style == STYLE_CONTENTION) {
         return;
     }
     random_part_enter(draws, PART_VALUE_BYTES);

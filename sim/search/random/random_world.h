@@ -55,9 +55,11 @@ enum dense_style {
     STYLE_MANY_PAIRS,
     STYLE_OPERATOR,
     STYLE_GROWTH,
+    STYLE_CONTENTION,
     STYLE_WALK /* pairs instead, if the system does not allow for it */
 };
-#define STYLE_CYCLE 8u /* of the seeds */
+#define STYLE_CYCLE    8u /* of the turns: see random_turn */
+#define TURN_FEW_PAIRS 4u /* its worlds are short */
 
 /* How the partitions of a scattered world prepare the attack of its Byzantine nodes. */
 enum plot {
@@ -176,7 +178,9 @@ extern const char *const random_profile_names[];
 bool random_takes_over(const struct world_options *ask, struct dense_request *request);
 /* The kinds of faults that calm worlds aim at events. */
 kind_set random_aimed_kinds(const struct world_options *ask);
-enum dense_style random_style_of_seed(const struct world_options *ask, uint64_t seed);
+/* Applications and Byzantine nodes have episodes of their own instead. */
+bool random_has_calm_worlds(const struct world_options *ask);
+enum dense_style random_style_of_turn(const struct world_options *ask, uint64_t turn);
 /* The kinds that a scattered world chooses alike, and injects at independent times. */
 kind_set random_basic_kinds(void);
 /* The kinds that many systems exclude. With programs, one seed of so many has them. */
@@ -189,6 +193,15 @@ void random_choose_kinds(struct world *world);
 bool random_lists_kinds(const struct guest *guest, const char *line);
 /* The two verbs of the template's line `membership ADD REMOVE`; false if it has no valid one. */
 bool random_membership_verbs(const struct guest *guest, const char *verbs[2]);
+
+/* ---- random_turns.c ---- */
+/* From 1 to 4. Worlds that mostly restart servers are so many times shorter. */
+uint64_t random_start_weight(const struct world_options *ask);
+/* The number that decides the kind of the world. It is the seed, unless starts are costly. Then it
+ * is shifted, so that a search begins with the aimed worlds. */
+uint64_t random_turn(const struct world_options *ask);
+/* A duration or a number of faults of a scattered world, divided by that weight and rounded up. */
+uint64_t random_scale_down(const struct world *world, uint64_t amount);
 
 /* ---- random_tests.c: the worlds of test templates ---- */
 bool random_has_tests(const struct world_options *ask);

@@ -757,7 +757,8 @@ static void reduce_drawn(struct shrink *shrink, struct scenario *scenario, struc
     drawn_drop(&drawn);
 }
 
-/* The attempts without a seed take dozens of runs and remove nothing, so large cuts precede them. */
+/* The attempts without a seed take dozens of runs and remove nothing, so large cuts precede
+ * them. */
 static void reduce_seeded(struct shrink *shrink)
 {
     struct scenario *scenario;

@@ -297,8 +297,8 @@ static void cut_at_symptom(struct steps *steps)
     }
 }
 
-/* The guesses keep so little that all of them can miss. So each of their first rounds is followed by
- * an attempt to remove a half, a quarter or an eighth, which also makes later trials cheaper. */
+/* The guesses keep so little that all of them can miss. So each of their first rounds is followed
+ * by an attempt to remove a half, a quarter or an eighth, which also makes later trials cheaper. */
 static bool remove_large_part(struct steps *steps, uint32_t round)
 {
     const uint32_t before = steps->sequence.step_count;

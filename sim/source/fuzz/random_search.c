@@ -28,6 +28,9 @@
 
 struct campaign {
     const struct campaign_settings *settings;
+    uint64_t first; /* the seed of task 0 */
+    struct steering steering;
+    bool is_steered; /* the later worlds have changed, so the workers must start again */
     struct bytes text;
     struct search_state search;
     struct campaign_report report;
@@ -39,6 +42,34 @@ struct slot {
     struct campaign_outcome outcome;
     campaign_probes probes[];
 };
+
+/* The options of a world that avoids these pairs, besides those of the user. They point to
+ * `all`. */
+static struct world_options options_of(const struct campaign_settings *settings, uint64_t seed,
+                                       const struct avoided_pairs *added, struct avoided_pairs *all)
+{
+    struct world_options ask = settings->ask;
+
+    *all = settings->avoided;
+    for (uint32_t i = 0; i < added->count; i++) {
+        const bool fits = avoided_add(all, added->at[i]);
+
+        ENSURE(fits);
+    }
+    ask.seed = seed;
+    ask.avoided = all;
+    return ask;
+}
+
+static struct world_options options_of_group(const struct campaign *campaign,
+                                             const struct finding_group *group,
+                                             struct avoided_pairs *all)
+{
+    const struct world_options ask =
+        options_of(campaign->settings, group->first_seed, &group->avoided, all);
+
+    return campaign_only(&ask, group->only);
+}
 
 /* ---- in a worker ---- */
 
@@ -54,9 +85,10 @@ static bool play(void *context, uint64_t task, void *buffer)
     const struct campaign_settings *settings = campaign->settings;
     struct slot *slot = buffer;
     struct campaign_outcome *outcome = &slot->outcome;
-    struct world_options ask = settings->ask;
+    struct avoided_pairs avoided;
+    struct world_options ask =
+        options_of(settings, campaign->first + task, &campaign->report.avoided, &avoided);
 
-    ask.seed = settings->first + task;
     memset(slot->probes, 0, ask.guest->probe_count * sizeof(*slot->probes));
     if (settings->byzantine && ask.seed - settings->whole_first < settings->table
             ? !campaign_play_trials(&ask, &campaign->text, outcome, slot->probes)
@@ -114,10 +146,10 @@ static bool analysis_work(void *context, uint64_t, void *slot)
     const struct analysis *analysis = context;
     struct campaign *campaign = analysis->campaign;
     const struct finding_group *kind = analysis->kind;
-    struct world_options ask = campaign_only(&campaign->settings->ask, kind->only);
+    struct avoided_pairs avoided;
+    const struct world_options ask = options_of_group(campaign, kind, &avoided);
     struct campaign_outcome outcome = {.needs = CAMPAIGN_NEEDS_UNKNOWN, .story = kind->story};
 
-    ask.seed = kind->first_seed;
     memcpy(outcome.name, kind->name, sizeof(outcome.name));
     (void)campaign_needs(&ask, &campaign->text, &outcome, campaign->search.deadline_us);
     *(kind_set *)slot = outcome.needs;
@@ -164,12 +196,12 @@ static void save_kind(struct campaign *campaign, struct finding_group *kind, boo
         .name = file_name_of(kind->name, decimal_u64(kind->first_seed).at),
         .shrinks = shrinks,
         .keeps_guess = finding_groups_have_unguessed(&report->groups, kind)};
-    struct world_options ask = campaign_only(&campaign->settings->ask, kind->only);
+    struct avoided_pairs avoided;
+    const struct world_options ask = options_of_group(campaign, kind, &avoided);
     char options[CAMPAIGN_AGAIN_BYTES];
     struct found_world world;
 
-    ask.seed = kind->first_seed;
-    campaign_options_again(report->world, kind->only, options);
+    campaign_options_of_group(report, kind, options);
     if (campaign_put_found(&ask, options, &campaign->text, &world)) {
         (void)finding_save(&save, &world, kind);
     }
@@ -308,7 +340,8 @@ static void finding(struct campaign *campaign, const struct campaign_outcome *ou
     }
 }
 
-static void print_outcome(const struct campaign_outcome *outcome, bool known, bool evidence)
+static void print_outcome(const struct campaign *campaign, const struct campaign_outcome *outcome,
+                          bool known)
 {
     struct json json = json_begin_file(stdout);
 
@@ -346,11 +379,53 @@ static void print_outcome(const struct campaign_outcome *outcome, bool known, bo
     if (outcome->claim.made && outcome->claim.decided.keys > 0) {
         json_put_u64(&json, "lone_decisions", outcome->claim.decided.lone);
     }
-    if (evidence) {
+    avoided_json(&json, &campaign->report.avoided);
+    if (campaign->settings->probes) {
         cli_evidence_json(&json, campaign_guest(), &outcome->evidence);
     }
     json_end_line(&json);
     fflush(stdout); /* a script may follow a search that takes hours */
+}
+
+static bool has_later_worlds(const struct campaign *campaign, uint64_t seed)
+{
+    const uint64_t enough = campaign->settings->limits.findings;
+
+    return seed < campaign->settings->last && (enough == 0 || campaign->report.found < enough) &&
+           cli_wall_us() <= campaign->search.deadline_us;
+}
+
+/* A pair that is avoided already can still occur in a scattered world, or in the user's lines. */
+static bool can_avoid(const struct campaign *campaign, const char *pair)
+{
+    const struct avoided_pairs *given = &campaign->settings->avoided;
+    const struct avoided_pairs *added = &campaign->report.avoided;
+
+    return pair[0] != 0 && given->count + added->count < AVOIDED_MAX && !avoided_has(given, pair) &&
+           !avoided_has(added, pair);
+}
+
+/* Returns true if the later worlds avoid one more pair. */
+static bool steer(struct campaign *campaign, const struct campaign_outcome *outcome)
+{
+    const struct campaign_settings *settings = campaign->settings;
+    char title[FINDING_TITLE_BYTES];
+
+    if (!campaign_is_finding(outcome) || !can_avoid(campaign, outcome->suspect) ||
+        !has_later_worlds(campaign, outcome->seed)) {
+        return false;
+    }
+    (void)finding_put_title(outcome->name, &outcome->story, title);
+    if (!steering_is_repeated(&campaign->steering, title, outcome->suspect)) {
+        return false;
+    }
+    if (!settings->limits.json && !settings->quiet) {
+        progress_clear(&campaign->search.progress);
+        printf("from seed %llu on, the worlds avoid `%s`, which keeps causing %s\n",
+               (unsigned long long)outcome->seed + 1, outcome->suspect, title);
+        fflush(stdout);
+    }
+    return avoided_add(&campaign->report.avoided, outcome->suspect);
 }
 
 static bool take(void *context, uint64_t task, void *buffer, const char *death)
@@ -363,7 +438,7 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
     uint32_t known;
 
     if (death != NULL) {
-        campaign_died(settings->first + task, death, &slot->outcome);
+        campaign_died(campaign->first + task, death, &slot->outcome);
     }
     if (outcome->invalid) {
         campaign->error = campaign_invalid(&settings->ask, outcome->seed, outcome->note);
@@ -375,7 +450,7 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
     campaign_report_take(report, outcome, "seed", outcome->seed, &campaign->search.progress);
     known = campaign_find_known(&settings->limits.known, outcome);
     if (settings->limits.json && !settings->quiet) {
-        print_outcome(outcome, known < settings->limits.known.count, settings->probes);
+        print_outcome(campaign, outcome, known < settings->limits.known.count);
     }
     if (outcome->lost && !settings->byzantine && !report->warned) {
         report->warned = true;
@@ -388,7 +463,8 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
     } else if (outcome->result != RUN_GOOD) {
         finding(campaign, outcome);
     }
-    return true;
+    campaign->is_steered = steer(campaign, outcome);
+    return !campaign->is_steered;
 }
 
 static uint64_t count_findings(const void *self)
@@ -409,7 +485,7 @@ static void take_calibration(struct campaign *campaign)
         return;
     }
     if (settings->limits.json && !settings->quiet) {
-        print_outcome(outcome, false, settings->probes);
+        print_outcome(campaign, outcome, false);
     } else if (!settings->quiet) {
         printf("a calibration run has a finding:\n");
     }
@@ -421,20 +497,25 @@ static void run_worlds(struct campaign *campaign)
     const struct campaign_settings *settings = campaign->settings;
     struct campaign_report *report = &campaign->report;
     const uint32_t runs = settings->ask.late_timers ? 1 + CAMPAIGN_EXACT_WORLDS : 1;
-    const struct source source = {.count = settings->last - settings->first + 1,
-                                  .slot_bytes =
-                                      sizeof(struct slot) +
-                                      settings->ask.guest->probe_count * sizeof(campaign_probes),
-                                  .cpu_s = runs * CAMPAIGN_WORLD_CPU_S,
-                                  .grace_ms = GRACE_MS,
-                                  .play = play,
-                                  .take = take,
-                                  .count_findings = count_findings,
-                                  .put_progress = put_progress};
+    struct source source = {.slot_bytes = sizeof(struct slot) + settings->ask.guest->probe_count *
+                                                                    sizeof(campaign_probes),
+                            .cpu_s = runs * CAMPAIGN_WORLD_CPU_S,
+                            .grace_ms = GRACE_MS,
+                            .play = play,
+                            .take = take,
+                            .count_findings = count_findings,
+                            .put_progress = put_progress};
     enum search_end end;
 
     take_calibration(campaign);
-    end = search_run(&campaign->search, &source, campaign);
+    /* The workers may have run ahead of a change. Their results are dropped, so that the worlds do
+     * not depend on --jobs. */
+    do {
+        campaign->first = settings->first + report->worlds;
+        campaign->is_steered = false;
+        source.count = settings->last - campaign->first + 1;
+        end = search_run(&campaign->search, &source, campaign);
+    } while (campaign->is_steered);
     if (campaign->last != NULL) {
         tell_kind(campaign, campaign->last);
     }

@@ -19,17 +19,17 @@ struct slot {
     struct calibration learned;
 };
 
-/* Of two successive seeds, at most one is not dense. Each shard needs the time of a failover. */
+/* The calibration also decides which seeds have scattered worlds, and how long those are. So every
+ * seed needs it, except those of the calibration itself. */
 bool calibration_is_needed(const struct campaign_settings *settings)
 {
-    struct world_options first = settings->ask;
-    struct world_options second = settings->ask;
-    struct world_options last = settings->ask;
+    const uint64_t first = settings->print ? settings->first : settings->whole_first;
+    const uint64_t last = settings->print ? settings->first : settings->whole_last;
+    struct world_options usual = settings->ask;
 
-    first.seed = settings->print ? settings->first : settings->whole_first;
-    last.seed = settings->print ? settings->first : settings->whole_last;
-    second.seed = first.seed + (first.seed < last.seed ? 1 : 0);
-    return random_is_dense(&first) || random_is_dense(&second) || random_is_dense(&last);
+    usual.seed = 2; /* it has a dense world if any seed has one */
+    return random_is_dense(&usual) &&
+           (first < CALIBRATION_SEED || last >= CALIBRATION_SEED + CALIBRATION_RUNS);
 }
 
 /* The deadlines and the final checks of the file were written for the length of its worlds. */

@@ -11,7 +11,7 @@ struct calibration_result {
         failure; /* the first finding that is not known; its seed is 0 without one */
 };
 
-/* Does one of the seeds that the command will use have a dense world? */
+/* Do the worlds of the command depend on a calibration? */
 bool calibration_is_needed(const struct campaign_settings *settings);
 /* `result` must be zeroed. After Ctrl-C, it is incomplete. False, after printing an error, if the
  * workers have failed. */

@@ -9,6 +9,7 @@
 #include "sim/search/nearby/nearby.h"
 #include "sim/search/random/random_in.h"
 #include "sim/search/stop.h"
+#include "sim/source/random/steering.h"
 
 #include <string.h>
 
@@ -31,7 +32,7 @@ void exact_timers_write(const struct world_options *ask, struct bytes *text)
     struct scenario *world = NULL;
 
     seeded.seeded = true; /* the nearby worlds depend on the seed in the `fuzz` line */
-    random_write(&seeded, text);
+    steering_write_world(&seeded, text);
     if (cli_parse_scenario("world", bytes_span(text), &world) == ERR_OK &&
         world->error_count == 0) {
         text->failed = !put_nearby(ask, world, text) || text->failed;

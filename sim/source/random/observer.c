@@ -408,12 +408,8 @@ void observer_init(struct observer *observer, const struct world_options *ask,
 static void count_trigger(struct observer *observer, const struct scn_line *line,
                           enum pair_fault fault)
 {
-    const struct span last = line->tokens[line->token_count - 1].text;
-    const uint8_t *first = line->tokens[0].text.at;
-    const struct span text = span_make(first, (size_t)(last.at + last.len - first));
-
     for (uint32_t i = 0; i < observer->known->kind_count; i++) {
-        if (span_contains(text, observer->known->kinds[i].words)) {
+        if (span_contains(scn_line_words(line), observer->known->kinds[i].words)) {
             observer->search_effort.faults[i]++;
             observer->search_effort.tried[i] |=
                 (uint16_t)(observer->known->kinds[i].faults & 1u << fault);

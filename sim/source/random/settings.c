@@ -8,6 +8,8 @@
 void campaign_options_print(const struct campaign_settings *settings, char *text, size_t capacity)
 {
     FILE *out = fmemopen(text, capacity, "w");
+    char buffer[STEERING_OPTIONS_BYTES];
+    struct text avoided;
 
     text[0] = 0;
     if (out == NULL) {
@@ -39,6 +41,9 @@ void campaign_options_print(const struct campaign_settings *settings, char *text
         cli_shell_word(&word, settings->ask.with);
         fprintf(out, " --with %s", with);
     }
+    text_init(&avoided, buffer, sizeof(buffer));
+    avoided_put_options(&settings->avoided, &avoided);
+    fputs(buffer, out);
     if (!settings->limits.strict &&
         !settings->merge) { /* with programs, it also changes the worlds */
         fprintf(out, " --no-strict");

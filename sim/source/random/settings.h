@@ -5,8 +5,9 @@
 #include "sim/search/limits.h"
 #include "sim/source/random/world.h"
 
-#define CAMPAIGN_WORLD_BYTES \
-    (4 * CAMPAIGN_WITH_BYTES + 600u) /* a quote takes four bytes in a shell word */
+#define CAMPAIGN_WORLD_BYTES                            \
+    (4 * CAMPAIGN_WITH_BYTES + STEERING_OPTIONS_BYTES + \
+     600u) /* a quote takes four bytes in a shell word */
 
 /* A part of a range of seeds, numbered from 0; of = 0: the whole range. */
 struct campaign_shard {
@@ -18,10 +19,11 @@ struct campaign_settings {
     const struct calibration_result *calibration; /* NULL without dense worlds */
     struct search_limits limits;
     const char *profile, *report, *seeds;
-    kind_set omit;  /* as given; ask.omit adds what they imply */
-    uint32_t only;  /* see CAMPAIGN_ROW_SEVERAL */
-    uint64_t table; /* so many seeds at the start of the whole range get trials */
-    bool byzantine; /* see campaign_is_byzantine */
+    kind_set omit;                /* as given; ask.omit adds what they imply */
+    struct avoided_pairs avoided; /* as given */
+    uint32_t only;                /* see CAMPAIGN_ROW_SEVERAL */
+    uint64_t table;               /* so many seeds at the start of the whole range get trials */
+    bool byzantine;               /* see campaign_is_byzantine */
     uint64_t first, last;
     uint64_t whole_first, whole_last; /* the range that first..last is a shard of */
     struct campaign_shard shard;

@@ -87,7 +87,7 @@ struct scenario *campaign_parse(const struct world_options *ask, struct bytes *t
     enum err err;
 
     if (ask->nearby == 0 || !random_is_dense(ask)) {
-        random_write(ask, text);
+        steering_write_world(ask, text);
     } else {
         exact_timers_write(ask, text);
     }
@@ -424,6 +424,10 @@ static bool play_at(const struct world_options *ask, struct bytes *text,
     observer_finish(&observer, run, report.sim_us);
     outcome->search_effort = observer.search_effort;
     take_report(scenario, &report, outcome);
+    if (ask->calibration != NULL && outcome->story.suspect_line != 0) {
+        steering_put_pair(ask->calibration, scenario, outcome->story.suspect_line,
+                          outcome->suspect);
+    }
     take_obligations(ask, run, &report, &outcome->obligations);
     for (uint32_t i = 0;
          how.probes != NULL && report.reached != NULL && i < campaign_guest()->probe_count; i++) {

@@ -10,6 +10,7 @@
 #include "sim/search/obligations.h"
 #include "sim/search/random/random.h"
 #include "sim/source/random/observer.h"
+#include "sim/source/random/steering.h"
 
 #define CAMPAIGN_WITH_BYTES    1000u
 #define CAMPAIGN_NOTE_BYTES    480u
@@ -58,6 +59,7 @@ struct campaign_outcome {
     char note[CAMPAIGN_NOTE_BYTES]; /* otherwise its first warning, or "" */
     char exit[RUN_NOOP_WHY_MAX];    /* its first warning about a program that has exited, or "" */
     char unconfirmed[FINDING_TITLE_BYTES]; /* a violation that only late timers gave, or "" */
+    char suspect[PAIR_WORDS_BYTES]; /* the pair that has probably caused the failure, or "" */
     struct run_claim claim;
     bool safety;       /* the checks had input, or an expectation other than a deadline held */
     bool liveness;     /* a deadline or a bound held, or the protocol has checks of liveness */

@@ -87,6 +87,8 @@ static void take_finding(const struct json_value *finding, struct finding_group 
         } else if (span_is(key, "only")) {
             cli_json_text(&value, needs, sizeof(needs));
             (void)campaign_only_parse(needs, &kind->only);
+        } else if (span_is(key, "avoid")) {
+            avoided_read(&value, &kind->avoided);
         } else if (span_is(key, "file")) {
             cli_json_text(&value, kind->file, sizeof(kind->file));
         } else if (span_is(key, "needs")) {

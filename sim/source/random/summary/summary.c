@@ -81,14 +81,36 @@ void campaign_options_again(const char *world, uint32_t only, char *buffer)
              only == CAMPAIGN_ROW_SEVERAL ? "" : " --only ", campaign_only_name(only));
 }
 
-/* Empty if there is no such command. */
+static void add_avoided(const struct avoided_pairs *pairs, char *options)
+{
+    const size_t len = strlen(options);
+    struct text rest;
+
+    text_init(&rest, options + len, CAMPAIGN_AGAIN_BYTES - len);
+    avoided_put_options(pairs, &rest);
+}
+
+void campaign_options_of_group(const struct campaign_report *report,
+                               const struct finding_group *group, char *buffer)
+{
+    campaign_options_again(report->world, group->only, buffer);
+    add_avoided(&group->avoided, buffer);
+}
+
+/* The options with which another command continues the search. */
+static void put_next_options(const struct campaign_report *report, char *buffer)
+{
+    campaign_options_again(report->world, CAMPAIGN_ROW_SEVERAL, buffer);
+    add_avoided(&report->avoided, buffer);
+}
+
 static void put_timeline(const struct campaign_report *report, const struct finding_group *kind,
                          struct text *command)
 {
     unsigned long long seed = kind->first_seed;
     char world[CAMPAIGN_AGAIN_BYTES];
 
-    campaign_options_again(report->world, kind->only, world);
+    campaign_options_of_group(report, kind, world);
     if (kind->file[0] != 0) {
         saved_put_command(kind->file, command);
     } else {
@@ -177,6 +199,7 @@ struct finding_group *campaign_report_finding(struct campaign_report *report,
                                 .needs = outcome->needs,
                                 .awaits_needs = outcome->awaits_needs,
                                 .only = outcome->only,
+                                .avoided = report->avoided,
                                 .story = outcome->story};
 
     memcpy(one.name, outcome->name, sizeof(one.name));
@@ -193,7 +216,7 @@ struct finding_group *campaign_report_finding(struct campaign_report *report,
 
 void campaign_report_regroup(struct campaign_report *report, struct finding_group *kind)
 {
-    if (kind->shrunk == NULL || finding_same_group(kind->shrunk, &kind->story) ||
+    if (kind->shrunk == NULL || finding_same_title(kind->shrunk, &kind->story) ||
         finding_groups_have_unguessed(&report->groups, kind)) {
         return;
     }
@@ -242,7 +265,7 @@ static void junit_kind(const struct campaign_report *report, const struct findin
     if (out == NULL || kind->result == RUN_GOOD) {
         return;
     }
-    campaign_options_again(report->world, kind->only, world);
+    campaign_options_of_group(report, kind, world);
     if (report->worlds == 0) {
         fputs("in a calibration run\n", out);
     } else {
@@ -256,7 +279,7 @@ static void junit_kind(const struct campaign_report *report, const struct findin
     campaign_kind_print_story(out, kind);
     campaign_kind_print_replay(out, report, kind);
     print_others(out, report, kind);
-    junit_case(finding_group_title(kind, title), (int)kind->result,
+    junit_case(finding_group_label(kind, title), (int)kind->result,
                kind->story.what[0] == 0 ? kind->name : kind->story.what, 0);
 }
 
@@ -307,7 +330,11 @@ static void put_next(const struct campaign_report *report, const struct campaign
         put_timeline(report, kind, command);
         return;
     }
-    campaign_options_again(report->world, kind == NULL ? CAMPAIGN_ROW_SEVERAL : kind->only, world);
+    if (kind == NULL) {
+        put_next_options(report, world);
+    } else {
+        campaign_options_of_group(report, kind, world);
+    }
     text_format(command, "%s %s%s", cli_again("fuzz"), world, settings->limits.known_options);
     if (kind == NULL) {
         put_next_seeds(report, passed, command);
@@ -513,7 +540,7 @@ static void print_kinds(const struct campaign_report *report, bool losses)
         if ((kind->result == RUN_GOOD) != losses) {
             continue;
         }
-        campaign_options_again(report->world, kind->only, world);
+        campaign_options_of_group(report, kind, world);
         findings_print_count(stdout, kind);
         /* The commands of programs are long, so a report gives only one. */
         if (!has_story || !cli_tested()->has_programs) {
@@ -582,10 +609,16 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
     if (stopped) {
         uint64_t first = report->first;
         uint64_t last = report->last;
+        char options[CAMPAIGN_AGAIN_BYTES];
 
         (void)campaign_shard_take(&report->shard, &first, &last);
-        printf("go on: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), report->world,
+        put_next_options(report, options);
+        printf("go on: %s %s --seeds %llu..%llu\n", cli_again("fuzz"), options,
                (unsigned long long)report->next, (unsigned long long)last);
+    }
+    for (uint32_t i = 0; i < report->avoided.count; i++) {
+        printf("avoided: later worlds left out `%s`, which kept causing the same finding\n",
+               report->avoided.at[i]);
     }
     cli_print_actions(stdout, &report->evidence);
     cli_print_isolation(stdout, &report->evidence);
@@ -620,6 +653,7 @@ static void json_failure(struct json *json, const struct campaign_report *report
     if (kind->only != CAMPAIGN_ROW_SEVERAL) {
         json_put_str(json, "only", campaign_only_name(kind->only));
     }
+    avoided_json(json, &kind->avoided);
     json_put_u64(json, "seed", kind->first_seed);
     json_put_u64(json, "count", kind->count);
     json_put_u64(json, "exit", kind->result);
@@ -733,6 +767,7 @@ void campaign_report_json(const struct campaign_report *report)
         json_group(&json, report, &report->groups.at[i]);
     }
     json_list_end(&json);
+    avoided_json(&json, &report->avoided);
     findings_json_known(&json, &report->known);
     search_effort_json(&json, &report->search_effort);
     cli_assertions_json(&json, &report->assertions);

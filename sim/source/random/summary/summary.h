@@ -27,14 +27,15 @@ struct campaign_report {
     struct others *others; /* borrowed; may be NULL */
     struct known_findings known;
     struct assertions assertions;
-    uint64_t exit_warnings;  /* the worlds that have one */
-    campaign_probes *probes; /* borrowed */
-    bool broken;             /* the worker processes failed: seeds are missing */
-    bool failed;             /* an error ended the campaign, or kept it from saving a file */
-    bool missing;            /* a shard has no summary */
-    bool interrupted;        /* by a signal: seeds from `next` on are missing */
-    bool timed_out;          /* the time limit ended a range of seeds before `next` */
-    uint64_t next;           /* the lowest seed that was not run */
+    uint64_t exit_warnings;       /* the worlds that have one */
+    campaign_probes *probes;      /* borrowed */
+    bool broken;                  /* the worker processes failed: seeds are missing */
+    bool failed;                  /* an error ended the campaign, or kept it from saving a file */
+    bool missing;                 /* a shard has no summary */
+    bool interrupted;             /* by a signal: seeds from `next` on are missing */
+    bool timed_out;               /* the time limit ended a range of seeds before `next` */
+    uint64_t next;                /* the lowest seed that was not run */
+    struct avoided_pairs avoided; /* those that the search has added to --avoid */
     struct campaign_byzantine byzantine;
     struct search_effort_report search_effort;
     bool warned;
@@ -65,6 +66,9 @@ void campaign_probes_json(struct json *json, const campaign_probes *probes);
 void campaign_name_json(struct json *json, const char *name, bool lost);
 /* The options `world`, with --only if it is needed. `buffer` has CAMPAIGN_AGAIN_BYTES. */
 void campaign_options_again(const char *world, uint32_t only, char *buffer);
+/* The options that generate the world of the first finding of a group, in such a buffer. */
+void campaign_options_of_group(const struct campaign_report *report,
+                               const struct finding_group *group, char *buffer);
 
 /* Print the story of the first world of a kind, and then the faults that it needs. */
 void campaign_kind_print_failure(FILE *out, const struct finding_group *kind);
