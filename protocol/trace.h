@@ -105,6 +105,9 @@
     X(STALE, "stale", "stale", "ms", "",                                                           \
       "") /* 1: its data is too old for clients; 0: no longer */                                   \
     X(DISCARDS, "discards", "zxid", "ms", "", "") /* what waits for its log, after that zxid */    \
+    X(TREE_FILLS, "tree-fills", "bytes", "limit", "server", "")       /* it is near the limit */   \
+    X(TREE_HAS_ROOM, "tree-has-room", "bytes", "limit", "server", "") /* no longer */              \
+    X(TREE_FULL, "tree-full", "bytes", "limit", "server", "")         /* a write is refused */     \
     X(AWAITS_VOTERS, "awaits-voters", "count", "", "", "servers") /* an empty member cannot vote */
 
 enum trace_kind {

@@ -120,8 +120,7 @@ static enum err apply_create_again(struct apply *apply, struct node *node,
     if (entry != node->acl) {
         tree_before_change(apply->tree, node);
     }
-    acl_table_release(&apply->tree->acls, node->acl);
-    node->acl = entry;
+    tree_replace_acl(apply->tree, node, entry);
     if (node->parent != NULL) {
         apply_raise_parent(apply, node->parent, create->parent_cversion);
     }
@@ -298,8 +297,7 @@ static enum err apply_set_acl(struct apply *apply, const struct txn_set_acl *set
         return ERR_MEMORY;
     }
     tree_stat_begin(tree, node, &was);
-    acl_table_release(&tree->acls, node->acl);
-    node->acl = entry;
+    tree_replace_acl(tree, node, entry);
     node->more->aversion = set->version;
     tree_stat_end(tree, node, &was);
     node_stat(node, &op->stat);

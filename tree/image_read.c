@@ -265,11 +265,12 @@ static enum err image_set_list(struct image_reader *reader, struct node *node, i
         return ERR_OK;
     }
     entry = map_find(&reader->lists, (uint64_t)index);
-    if (entry == NULL) {
-        return image_unknown_list(reader, &node->acl);
+    if (entry != NULL) {
+        entry->refs++;
+    } else if (image_unknown_list(reader, &entry) != ERR_OK) {
+        return ERR_MEMORY;
     }
-    entry->refs++;
-    node->acl = entry;
+    tree_replace_acl(reader->tree, node, entry);
     return ERR_OK;
 }
 

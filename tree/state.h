@@ -10,6 +10,7 @@
 #include "tree/image.h"
 #include "tree/index.h"
 #include "tree/quota.h"
+#include "tree/size.h"
 #include "tree/tree.h"
 
 struct walk;
@@ -44,6 +45,7 @@ struct tree {
     int64_t zxid;
     uint64_t ephemeral_count;
     uint64_t data_bytes;
+    struct tree_size size;
     uint64_t quota_count; /* nodes named zookeeper_limits below /zookeeper/quota */
     struct bytes scratch; /* paths of quota nodes */
     /* Walks by slot. Bit s of an object's `walks` field equals bit s of walk_polarity when walk s
@@ -91,6 +93,8 @@ enum err tree_add_node(struct tree *tree, const struct tree_new_node *new_node,
 void tree_remove_node(struct tree *tree, struct node *node);
 /* Replace the data; tree_update_text must follow. Errors: ERR_MEMORY (nothing changed). */
 enum err tree_replace_data(struct tree *tree, struct node *node, struct txn_data data);
+/* Give the node the reference `entry`, and release its old one. */
+void tree_replace_acl(struct tree *tree, struct node *node, struct acl_entry *entry);
 /* The node's data has changed, and maybe its stat: bring the digests up to date. `path` is the
  * node's (unused below /zookeeper/, where nothing is digested). */
 void tree_update_text(struct tree *tree, struct node *node, struct span path);

@@ -20,6 +20,20 @@ static void tree_count_above(const struct node *node, int32_t count, int64_t byt
     }
 }
 
+static struct tree_size tree_node_size(const struct node *node, size_t path_len)
+{
+    return tree_size_of(node_kind(node), path_len + node->data_len + node_acl(node).raw.len);
+}
+
+/* The node's data or ACL has got another length. */
+static void tree_resize(struct tree *tree, const struct node *node, size_t before, size_t after)
+{
+    const enum node_kind kind = node_kind(node);
+
+    tree->size = tree_size_plus(tree->size, tree_size_of(kind, after));
+    tree->size = tree_size_minus(tree->size, tree_size_of(kind, before));
+}
+
 static void tree_link_child(struct node *parent, struct node *node)
 {
     struct node_more *more = parent->more;
@@ -171,6 +185,7 @@ enum err tree_add_node(struct tree *tree, const struct tree_new_node *new_node, 
         tree_link_child(new_node->parent, node);
     }
     tree->data_bytes += new_node->path.len + node->data_len;
+    tree->size = tree_size_plus(tree->size, tree_node_size(node, new_node->path.len));
     tree_set_text_crc(tree, node, tree_text_crc(tree, node, new_node->path, new_node->data));
     if (quota_is_limits(tree, node)) {
         tree->quota_count++;
@@ -182,6 +197,8 @@ enum err tree_add_node(struct tree *tree, const struct tree_new_node *new_node, 
 /* A node without children. */
 static void tree_remove_leaf(struct tree *tree, struct node *node)
 {
+    const size_t path_len = node_path_len(node);
+
     ENSURE(node_child_count(node) == 0 && node_first_child(node) == NULL);
     tree_before_change(tree, node);
     walk_skip_node(tree, node);
@@ -189,7 +206,8 @@ static void tree_remove_leaf(struct tree *tree, struct node *node)
         tree->quota_count--;
     }
     tree->digest -= node->crc;
-    tree->data_bytes -= node_path_len(node) + node->data_len;
+    tree->data_bytes -= path_len + node->data_len;
+    tree->size = tree_size_minus(tree->size, tree_node_size(node, path_len));
     index_take(&tree->index, node->hash, node);
     if (node->parent != NULL) {
         if (node->parent == tree->listing.parent) {
@@ -253,8 +271,16 @@ enum err tree_replace_data(struct tree *tree, struct node *node, struct txn_data
     tree->data_bytes -= len_before;
     if (data.span.len != len_before) {
         tree_count_above(node, 0, (int64_t)data.span.len - (int64_t)len_before);
+        tree_resize(tree, node, len_before, data.span.len);
     }
     return ERR_OK;
+}
+
+void tree_replace_acl(struct tree *tree, struct node *node, struct acl_entry *entry)
+{
+    tree_resize(tree, node, node_acl(node).raw.len, acl_entry_list(entry).raw.len);
+    acl_table_release(&tree->acls, node->acl);
+    node->acl = entry;
 }
 
 /* -- making and dropping -- */
@@ -467,6 +493,16 @@ uint64_t tree_ephemeral_count(const struct tree *tree)
 uint64_t tree_data_bytes(const struct tree *tree)
 {
     return tree->data_bytes;
+}
+
+struct tree_size tree_get_size(const struct tree *tree)
+{
+    return tree->size;
+}
+
+enum node_kind tree_kind_of_owner(const struct tree *tree, int64_t owner)
+{
+    return node_kind_of_owner(owner, tree->options.extended_types, tree->options.emulate_353);
 }
 
 int64_t tree_zxid(const struct tree *tree)

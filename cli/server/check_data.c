@@ -1,7 +1,9 @@
 /* check_data.c - detects logs and snapshots that end before syncedZxid, as a restored copy does,
- * and a member that waits because it has no data.
+ * a member that waits because it has no data, and data that may exceed the limit of the tree.
  *
- * It reads only the newest log. `terrarium recover` loads all of the data. */
+ * It loads no tree, because it may share its memory limit with a running server.
+ * `terrarium recover` loads all of the data. */
+#include "base/array.h"
 #include "base/minmax.h"
 #include "cli/server/check.h"
 #include "command/files.h"
@@ -13,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define PATH_ROOM   4200u
@@ -69,8 +72,13 @@ bool check_read_mark(const struct config *config, struct store_mark *mark)
     return true;
 }
 
-/* The last zxid of the intact part of log.FIRST; 0 if it has no record. */
-static int64_t data_log_end(struct check *check, int64_t first)
+/* The intact part of a log. */
+struct data_log {
+    int64_t last;  /* zxid; 0 if it has no record */
+    int64_t bytes; /* of its transactions after a given zxid */
+};
+
+static struct data_log data_read_log(struct check *check, int64_t first, int64_t after)
 {
     static uint8_t piece[PIECE_BYTES];
     char name[32];
@@ -78,14 +86,14 @@ static int64_t data_log_end(struct check *check, int64_t first)
     struct log_reader reader;
     struct log_record record;
     enum log_next next = LOG_NEXT_MORE;
-    int64_t last = 0;
+    struct data_log log = {};
     FILE *file;
 
     snprintf(name, sizeof name, "log.%" PRIx64, (uint64_t)first);
     data_path(path, check->config.log_dir, name);
     file = fopen(path, "rb");
     if (file == NULL) {
-        return 0;
+        return log;
     }
     log_reader_init(&reader, check->mem, TXN_BYTES_MAX);
     while (next == LOG_NEXT_MORE) {
@@ -95,12 +103,13 @@ static int64_t data_log_end(struct check *check, int64_t first)
             break;
         }
         while ((next = log_reader_next(&reader, &record)) == LOG_NEXT_RECORD) {
-            last = record.zxid;
+            log.last = record.zxid;
+            log.bytes += record.zxid > after ? (int64_t)record.txn.len : 0;
         }
     }
     log_reader_drop(&reader);
     fclose(file);
-    return last;
+    return log;
 }
 
 static int64_t data_last_zxid(struct check *check)
@@ -110,7 +119,7 @@ static int64_t data_last_zxid(struct check *check)
     int64_t last = 0;
 
     while (last == 0 && (log = check_newest_file(check->config.log_dir, "log.", log)) >= 0) {
-        last = data_log_end(check, log);
+        last = data_read_log(check, log, snapshot).last;
     }
     return MAX(snapshot, last);
 }
@@ -172,6 +181,60 @@ static void data_check_empty_member(struct check *check)
                   "dataDir and restart");
 }
 
+/* A small znode counts about three times its bytes in a file. */
+constexpr int64_t TREE_BYTES_PER_FILE_BYTE = 4;
+constexpr int64_t COMPRESSION_RATIO = 10;
+
+/* The size of a snapshot without compression, which is a guess if it is compressed. */
+static int64_t data_snapshot_bytes(const struct config *config, int64_t zxid)
+{
+    static const char *const endings[] = {"", ".gz", ".snappy"};
+
+    for (size_t i = 0; i < ARRAY_COUNT(endings); i++) {
+        char name[48];
+        char path[PATH_ROOM];
+        struct stat status;
+
+        snprintf(name, sizeof name, "snapshot.%" PRIx64 "%s", (uint64_t)zxid, endings[i]);
+        data_path(path, config->data_dir, name);
+        if (stat(path, &status) == 0) {
+            return i == 0 ? status.st_size : status.st_size * COMPRESSION_RATIO;
+        }
+    }
+    return 0;
+}
+
+/* Do the newest snapshot and the transactions after it have more than `most` bytes? */
+static bool data_exceeds(struct check *check, int64_t most)
+{
+    const int64_t snapshot = check_newest_file(check->config.data_dir, "snapshot.", INT64_MAX);
+    int64_t bytes = data_snapshot_bytes(&check->config, snapshot);
+    int64_t log = INT64_MAX;
+
+    while (bytes <= most && log > snapshot &&
+           (log = check_newest_file(check->config.log_dir, "log.", log)) >= 0) {
+        bytes += data_read_log(check, log, snapshot).bytes;
+    }
+    return bytes > most;
+}
+
+/* A server of this release reports the exact size itself. */
+static void data_check_tree_limit(struct check *check)
+{
+    const int64_t limit = check->config.tree_bytes_max;
+
+    if (limit <= 0 || !check_is_upgrade(check) ||
+        !data_exceeds(check, limit / TREE_BYTES_PER_FILE_BYTE)) {
+        return;
+    }
+    check_upgrade(check, check_line_of(check, "terrarium.maxTreeBytes"), CHECK_ADVISED,
+                  "if approximate_data_size plus 215 times znode_count, both from mntr, is near "
+                  "the limit, raise the server's memory limit or terrarium.maxTreeBytes",
+                  "the tree is now limited to %" PRId64 " bytes, and this data may be larger. It "
+                  "then still loads, but writes that grow it fail with QUOTAEXCEEDED",
+                  limit);
+}
+
 void check_data(struct check *check)
 {
     const struct config *config = &check->config;
@@ -179,6 +242,7 @@ void check_data(struct check *check)
     int64_t last;
 
     data_check_empty_member(check);
+    data_check_tree_limit(check);
     /* After an error, the logs may only be unreadable or in the wrong directory. */
     if (check->running || check->errors > 0 || !check_read_mark(config, &mark) ||
         !data_mark_counts(config, &mark)) {

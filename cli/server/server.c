@@ -63,9 +63,13 @@ static void server_add_facts(char *text, size_t capacity)
     struct passwd *user = getpwuid(getuid());
     char directory[1024];
     char memory[24];
+    const uint64_t allowed = memory_allowed("");
 
-    snprintf(memory, sizeof memory, "%llu", (unsigned long long)memory_allowed(""));
+    snprintf(memory, sizeof memory, "%llu", (unsigned long long)allowed);
     server_add_fact(text, capacity, "memory", memory);
+    if (allowed < memory_installed()) {
+        server_add_fact(text, capacity, "memory.limit", memory);
+    }
     if (uname(&system) == 0) {
         server_add_fact(text, capacity, "host.name", system.nodename);
         server_add_fact(text, capacity, "os.name", system.sysname);

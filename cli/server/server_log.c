@@ -5,6 +5,7 @@
 #include "cli/server/server_audit.h"
 #include "cli/server/server_away.h"
 #include "cli/server/server_debug.h"
+#include "cli/server/server_limit_text.h"
 #include "cli/server/server_peer_login.h"
 #include "cli/server/server_phrase.h"
 #include "cli/server/server_sasl.h"
@@ -411,6 +412,18 @@ static bool server_quota_text(struct server_log *log, const struct effect *trace
     return true;
 }
 
+/* NULL unless the event is about the limit of the tree. */
+static const char *server_tree_text(struct server_log *log, const struct effect *trace,
+                                    char buffer[SERVER_TRACE_MAX])
+{
+    uint32_t suppressed = 0;
+    const bool is_logged = trace->id == TRACE_TREE_FULL
+                               ? server_may_log(&log->tree_full, &suppressed)
+                               : trace->id == TRACE_TREE_FILLS || trace->id == TRACE_TREE_HAS_ROOM;
+
+    return is_logged ? server_limit_text(trace, suppressed, buffer, SERVER_TRACE_MAX) : NULL;
+}
+
 /* Data was replaced, or soon will be, and there may be no other copy. */
 static const char *server_replaced_text(const struct effect *trace, char buffer[SERVER_TRACE_MAX])
 {
@@ -682,6 +695,9 @@ void server_log_trace(void *context, const struct effect *trace)
     level = server_trace_text(trace, buffer);
     if (level == NULL) {
         level = server_fault_text(context, trace, buffer);
+    }
+    if (level == NULL) {
+        level = server_tree_text(context, trace, buffer);
     }
     if (level == NULL && ((struct server_log *)context)->level == CONFIG_LOG_DEBUG) {
         server_debug_text(trace, buffer, sizeof buffer);

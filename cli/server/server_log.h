@@ -29,6 +29,7 @@ struct server_log {
     struct server_pause digest;
     struct server_pause ensemble;
     struct server_pause quota;
+    struct server_pause tree_full;
     struct server_pause same_id;
     struct server_pause login;
     struct server_pause peer_sasl;

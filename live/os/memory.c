@@ -81,9 +81,14 @@ static uint64_t memory_of_line(const char *root, char *line, uint64_t least)
     return least;
 }
 
+uint64_t memory_installed(void)
+{
+    return (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
 uint64_t memory_allowed(const char *root)
 {
-    uint64_t least = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+    uint64_t least = memory_installed();
     char line[MEMORY_PATH_MAX];
     struct rlimit limit;
     FILE *file;

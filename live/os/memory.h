@@ -8,4 +8,7 @@
  * and its address space limit. `root` is a prefix for every path; it is "" except in tests. */
 uint64_t memory_allowed(const char *root);
 
+/* The machine's memory, in bytes. A process has a limit if memory_allowed is less. */
+uint64_t memory_installed(void);
+
 #endif

@@ -42,10 +42,11 @@ struct admin {
     struct report *report;                 /* NULL: the answer is written whole */
     enum server_role role;
     bool serving, read_only;
-    int64_t follows;   /* the leader's id; -1: none */
-    int64_t served_by; /* OBSERVING: id of the leader or follower that serves it */
-    uint64_t role_us;  /* when the role began */
-    uint64_t lead_us;  /* when it became an established leader */
+    int64_t follows;    /* the leader's id; -1: none */
+    int64_t served_by;  /* OBSERVING: id of the leader or follower that serves it */
+    int64_t tree_limit; /* in bytes; 0: none */
+    uint64_t role_us;   /* when the role began */
+    uint64_t lead_us;   /* when it became an established leader */
 };
 
 /* The digest of the tree at a zxid that ADMIN_DIGEST_EVERY divides. Source: Apache
@@ -203,6 +204,8 @@ struct admin_pair {
     X(min_client_response_size, ADMIN_WHOLE, ADMIN_ALL)       \
     X(non_mtls_local_conn_count, ADMIN_WHOLE, ADMIN_ALL)      \
     X(quorum_size, ADMIN_WHOLE, ADMIN_ENSEMBLE)               \
+    X(tree_bytes, ADMIN_WHOLE, ADMIN_OURS)                    \
+    X(tree_limit_bytes, ADMIN_WHOLE, ADMIN_OURS)              \
     X(replaced_history_count, ADMIN_WHOLE, ADMIN_OURS)        \
     X(replaced_history_bytes, ADMIN_WHOLE, ADMIN_OURS)
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "protocol/namespaces.h"
 #include "tree/quota.h"
+#include "tree/size.h"
 
 /* The servers that report a gauge. */
 enum admin_who {
@@ -100,6 +101,8 @@ static void get_gauges(const struct admin *admin, struct admin_gauges *out)
     store_get_aside(admin->store, &sets, &bytes);
     out->replaced_history_count = sets;
     out->replaced_history_bytes = (int64_t)bytes;
+    out->tree_bytes = tree_get_size(admin->tree).total;
+    out->tree_limit_bytes = admin->tree_limit;
     out->ephemerals_count = (int64_t)tree_ephemeral_count(admin->tree);
     out->znode_count = (int64_t)(tree_node_count(admin->tree) + ADMIN_ROOTS);
     out->approximate_data_size = (int64_t)(tree_data_bytes(admin->tree) + ADMIN_ROOTS);

@@ -125,6 +125,14 @@ static inline uint64_t budget_relayed(const struct config *config, uint32_t memb
     return 4u * budget_waiting(config, members);
 }
 
+/* The default limit of the tree, for a process that may use `memory` bytes. A third of what the
+ * queues leave has room for the reserve, the allocator's waste, and the copy of every znode that a
+ * snapshot keeps if clients rewrite them all meanwhile. */
+static inline int64_t budget_tree(const struct config *config, int64_t memory)
+{
+    return (memory - MIN(config->buffer_bytes, memory / 2)) / 3;
+}
+
 /* The distinct paths that clients watch. */
 static inline uint64_t budget_watch_paths(const struct config *config)
 {

@@ -113,6 +113,7 @@
     X(watches_max, "terrarium.maxWatches", 10000000, 1, INT64_MAX)                                \
     X(watch_path_bytes, "terrarium.watchPathBytes", 0, 0, INT64_MAX) /* see budget.h */           \
     X(nodes_max, "terrarium.maxNodes", 100000000, 1, INT64_MAX)                                   \
+    X(tree_bytes_max, "terrarium.maxTreeBytes", 0, -1, INT64_MAX) /* resolved: see budget.h */    \
     X(counter_max, "terrarium.maxZxidCounter", 4294967294, 1, 4294967294) /* then a new epoch */  \
     X(silence_ms, "terrarium.electionSilenceMs", 5000, 100, INT32_MAX)                            \
     X(leader_silence_ms, "terrarium.leaderSilenceMs", 0, -1, INT32_MAX) /* see below */           \
@@ -305,6 +306,8 @@ struct config_sasl {
 #define CONFIG_TEXT_MAX      65536u /* bytes of a whole zoo.cfg, without terrarium.jaas */
 #define CONFIG_KEYS_MAX      1024u  /* pairs kept as text */
 #define CONFIG_VALUE_MAX     8192u  /* bytes of one value */
+
+constexpr int64_t CONFIG_TREE_UNLIMITED = -1; /* tree_bytes_max: not even by another voter */
 
 enum config_compat {
     CONFIG_COMPAT_38,

@@ -19,6 +19,18 @@ static int64_t config_buffer_bytes(const struct config *config)
                                   : (int64_t)memory;
 }
 
+/* The driver reports a limit only if it is below the machine's memory. */
+static int64_t config_tree_bytes(const struct config *config)
+{
+    int64_t memory;
+
+    if (text_parse_i64(config_other(config, "terrarium.fact.memory.limit"), &memory) != ERR_OK ||
+        memory <= 0) {
+        return 0;
+    }
+    return budget_tree(config, memory);
+}
+
 /* Has the operator asked for an admin port that other hosts can reach? admin.enableServer=true is
  * how Apache 3.10 opens it, and the other settings have no purpose on loopback. */
 static bool config_opens_admin(const struct config *config)
@@ -36,6 +48,9 @@ void config_resolve(struct config *config)
     }
     if (config->buffer_bytes < BUDGET_SET_LEAST) {
         config->buffer_bytes = BUDGET_SET_LEAST;
+    }
+    if (config->tree_bytes_max == 0) {
+        config->tree_bytes_max = config_tree_bytes(config);
     }
     if (config->min_session_ms == -1) {
         config->min_session_ms = 2 * config->tick_ms;

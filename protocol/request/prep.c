@@ -1,6 +1,7 @@
 #include "protocol/request/prep.h"
 
 #include "base/ensure.h"
+#include "protocol/request/prep_limit.h"
 #include "protocol/request/prep_ops.h"
 #include "tree/digest.h"
 
@@ -107,6 +108,12 @@ void prep_know_ensemble(struct prep *prep, const struct prep_ensemble *ensemble)
     prep->ensemble = *ensemble;
 }
 
+void prep_set_tree_limit(struct prep *prep, int64_t bytes)
+{
+    ENSURE(bytes >= 0);
+    prep->tree_limit = bytes;
+}
+
 void prep_drop(struct prep *prep)
 {
     if (prep == NULL) {
@@ -159,6 +166,9 @@ static int32_t prep_create_session(struct prep *prep, struct txn *txn)
     if (prep->tracker->count >= prep->options.sessions_max) {
         return ZK_SYSTEMERROR;
     }
+    if (prep->tree_limit > 0 && prep->tracker->count >= prep_limit_sessions(prep->tree_limit)) {
+        return ZK_SYSTEMERROR;
+    }
     timeout_ms = op.timeout_ms > 0 ? (uint32_t)op.timeout_ms : 0;
     if (session_tracker_add(prep->tracker, request->session, timeout_ms, prep->stamp.now_us) !=
         ERR_OK) {
@@ -202,6 +212,24 @@ static int32_t prep_close_session(struct prep *prep, struct txn *txn)
     return ZK_OK;
 }
 
+/* Does the limit of the tree refuse what the request has put into the view since `before`? */
+static bool prep_overfills(struct prep *prep, struct tree_size before)
+{
+    const struct tree_size after = prep_view_size(&prep->view);
+
+    if (prep->tree_limit == 0 || prep_limit_admits(prep->tree_limit, before, after)) {
+        return false;
+    }
+    prep->refused_bytes = after.total;
+    return true;
+}
+
+/* The place of an op in its multi. */
+struct prep_place {
+    size_t list_len; /* of the ops before it */
+    uint32_t rest;   /* ops after it */
+};
+
 /* The tail of a multi that failed with prep->last_code: `count` ops, the failed one and those
  * after it, which get -2. The ops before it keep their transactions. */
 static void prep_multi_fail(struct prep *prep, const struct txn *whole, uint32_t count)
@@ -237,9 +265,12 @@ static int32_t prep_multi_op(struct prep *prep, const struct wire_request *op, s
 }
 
 /* PrepRequestProcessor, case multi: every op sees what the earlier ones did; the first failure
- * undoes all. The transaction is a multi in any case. */
+ * undoes all. The transaction is a multi in any case. The limit of the tree judges all ops
+ * together, and its refusal is that of the last op that grows the tree. */
 static int32_t prep_multi(struct prep *prep, struct txn *txn)
 {
+    const struct tree_size before = prep_view_size(&prep->view);
+    struct prep_place grower = {};
     struct wire_request request;
     struct wire_request op;
     struct wire_multi cursor;
@@ -254,10 +285,20 @@ static int32_t prep_multi(struct prep *prep, struct txn *txn)
     bytes_clear(&prep->list);
     prep_view_begin(&prep->view);
     while (code == ZK_OK && wire_multi_next(&cursor, &op)) {
+        const struct prep_place place = {.list_len = prep->list.len, .rest = cursor.count};
+        const int64_t growth = prep->view.growth.total;
         struct txn sub = {.header = txn->header};
 
         sub.header.type = wire_multi_type(&op);
         code = prep_multi_op(prep, &op, &sub, cursor.count);
+        if (prep->view.growth.total > growth) {
+            grower = place;
+        }
+    }
+    if (code == ZK_OK && prep_overfills(prep, before)) {
+        code = ZK_QUOTAEXCEEDED;
+        prep->list.len = grower.list_len;
+        cursor.count = grower.rest;
     }
     if (code == ZK_OK) {
         prep_view_commit(&prep->view);
@@ -273,12 +314,34 @@ static int32_t prep_multi(struct prep *prep, struct txn *txn)
     return ZK_OK;
 }
 
+/* What an op adds to the tree is known only when it is in the view, so it may have to be undone. */
+static int32_t prep_limited_op(struct prep *prep, const struct wire_request *op, struct txn *txn)
+{
+    const struct tree_size before = prep_view_size(&prep->view);
+    int32_t code;
+
+    prep_view_begin(&prep->view);
+    code = prep_op(prep, op, prep->request->op, txn);
+    if (code == ZK_OK && prep_overfills(prep, before)) {
+        code = ZK_QUOTAEXCEEDED;
+    }
+    if (code == ZK_OK) {
+        prep_view_commit(&prep->view);
+    } else {
+        prep_view_rollback(&prep->view);
+    }
+    return code;
+}
+
 static int32_t prep_single(struct prep *prep, struct txn *txn)
 {
     struct wire_request op;
 
     if (wire_request_decode(prep->request->op, prep->request->body, &op) != ERR_OK) {
         return ZK_MARSHALLINGERROR;
+    }
+    if (prep->tree_limit > 0) {
+        return prep_limited_op(prep, &op, txn);
     }
     return prep_op(prep, &op, prep->request->op, txn);
 }
@@ -332,6 +395,7 @@ enum err prep_request(struct prep *prep, const struct request *request,
     prep->failed = false;
     prep->last_code = ZK_OK;
     prep->has_excess = false;
+    prep->refused_bytes = 0;
     if (prep_take_ids(prep, request->auth_ids) != ERR_OK) {
         return ERR_MEMORY;
     }
@@ -362,6 +426,11 @@ int32_t prep_last_code(const struct prep *prep)
 const struct quota_excess *prep_last_excess(const struct prep *prep)
 {
     return prep->has_excess ? &prep->excess : NULL;
+}
+
+int64_t prep_last_refused_bytes(const struct prep *prep)
+{
+    return prep->refused_bytes;
 }
 
 void prep_applied(struct prep *prep, int64_t zxid)

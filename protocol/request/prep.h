@@ -78,6 +78,9 @@ struct prep_ensemble {
 };
 void prep_know_ensemble(struct prep *prep, const struct prep_ensemble *ensemble);
 
+/* The limit of the tree for the next requests (prep_limit.h). 0, as at first, means none. */
+void prep_set_tree_limit(struct prep *prep, int64_t bytes);
+
 struct prep_stamp {
     int64_t zxid;    /* greater than every earlier one */
     int64_t wall_ms; /* becomes the transaction's time */
@@ -98,6 +101,9 @@ int32_t prep_last_code(const struct prep *prep);
 /* The quota that the last request exceeded, whether or not it was refused; NULL if none. Valid
  * until the next request. */
 const struct quota_excess *prep_last_excess(const struct prep *prep);
+
+/* If the limit of the tree has refused the last request, the size that it asked for; else 0. */
+int64_t prep_last_refused_bytes(const struct prep *prep);
 
 /* The tree now contains everything up to `zxid`. */
 void prep_applied(struct prep *prep, int64_t zxid);

@@ -28,6 +28,7 @@ struct prep {
     struct map ended_ids; /* the same by session */
     struct prep_ensemble ensemble;
     struct prep_view view;
+    int64_t tree_limit; /* prep_set_tree_limit */
     /* the current request */
     const struct request *request;
     struct prep_stamp stamp;
@@ -38,6 +39,7 @@ struct prep {
     int32_t last_code;
     struct quota_excess excess; /* its path is stored in excess_path */
     bool has_excess;
+    int64_t refused_bytes; /* prep_last_refused_bytes */
     /* scratch */
     struct bytes path; /* of a sequential node */
     struct bytes acl;  /* a list after fix-up */

@@ -17,6 +17,7 @@ struct prep_record {
 struct prep_touch {
     int64_t zxid;
     struct prep_record *record;
+    struct tree_size growth;
 };
 
 /* The state of a record before a change by the multi that is being prepared. */
@@ -192,9 +193,19 @@ static enum err prep_state_own_acl(struct prep_view *view, struct prep_state *st
     return ERR_OK;
 }
 
-/* Queue the change, and for a multi save the state before it. */
+static struct tree_size prep_state_size(const struct prep_view *view, uint32_t path_len,
+                                        const struct prep_state *state)
+{
+    if (!state->exists) {
+        return (struct tree_size){};
+    }
+    return tree_size_of(tree_kind_of_owner(view->tree, state->stat.ephemeral_owner),
+                        (size_t)path_len + state->data_len + state->acl.raw.len);
+}
+
+/* Queue the change to `next`, and for a multi save the state before it. */
 static enum err prep_view_touch(struct prep_view *view, struct prep_record *record, int64_t zxid,
-                                bool retired)
+                                const struct prep_state *next, bool retired)
 {
     struct prep_touch *touch = ring_push(&view->touches);
 
@@ -213,6 +224,9 @@ static enum err prep_view_touch(struct prep_view *view, struct prep_record *reco
     }
     touch->zxid = zxid;
     touch->record = record;
+    touch->growth = tree_size_minus(prep_state_size(view, record->path_len, next),
+                                    prep_state_size(view, record->path_len, &record->state));
+    view->growth = tree_size_plus(view->growth, touch->growth);
     record->touches++;
     return ERR_OK;
 }
@@ -261,7 +275,7 @@ enum err prep_view_put(struct prep_view *view, const struct prep_change *change)
         next.acl = (struct acl_list){.count = 0};
         next.acl_size = 0;
     }
-    if (prep_view_touch(view, record, change->zxid, retired) != ERR_OK) {
+    if (prep_view_touch(view, record, change->zxid, &next, retired) != ERR_OK) {
         if (change->new_acl) {
             prep_state_drop_acl(view, &next);
         }
@@ -288,6 +302,7 @@ void prep_view_applied(struct prep_view *view, int64_t zxid)
 
     ENSURE(!view->saving);
     while ((touch = ring_at(&view->touches, 0)) != NULL && touch->zxid <= zxid) {
+        view->growth = tree_size_minus(view->growth, touch->growth);
         prep_view_release(view, touch->record);
         ring_pop(&view->touches);
     }
@@ -331,6 +346,7 @@ void prep_view_rollback(struct prep_view *view)
         view->digest += undo->state.exists ? undo->state.crc : 0;
         view->node_count = view->node_count + undo->state.exists - record->state.exists;
         record->state = undo->state;
+        view->growth = tree_size_minus(view->growth, touch->growth);
         ring_pop_back(&view->undo);
         ring_pop_back(&view->touches);
         prep_view_release(view, record);
@@ -346,6 +362,11 @@ uint64_t prep_view_digest(const struct prep_view *view)
 uint64_t prep_view_node_count(const struct prep_view *view)
 {
     return ring_count(&view->touches) > 0 ? view->node_count : tree_node_count(view->tree);
+}
+
+struct tree_size prep_view_size(const struct prep_view *view)
+{
+    return tree_size_plus(tree_get_size(view->tree), view->growth);
 }
 
 static bool prep_state_is_of(const struct prep_state *state, int64_t session)

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/map.h"
 #include "base/ring.h"
+#include "tree/size.h"
 #include "tree/tree.h"
 
 /* The state of one path. */
@@ -39,6 +40,7 @@ struct prep_view {
     uint64_t seed;
     uint64_t digest;     /* of the tree with everything in flight; valid while there are touches */
     uint64_t node_count; /* likewise */
+    struct tree_size growth; /* the sum over the touches */
     bool digest_on;
     bool saving; /* a multi is being prepared */
 };
@@ -72,6 +74,9 @@ uint64_t prep_view_digest(const struct prep_view *view);
 
 /* The number of its znodes. */
 uint64_t prep_view_node_count(const struct prep_view *view);
+
+/* Its size. */
+struct tree_size prep_view_size(const struct prep_view *view);
 
 /* Encode the paths of the ephemerals that `session` will have, oldest first, as in txn_paths.
  * Returns their count. */

@@ -272,6 +272,7 @@ static void server_on_votes(struct server *server, struct fx *fx, const struct i
         if (server_adopt_members(server, fx, &notice)) {
             server_look_again(server, fx, in);
         }
+        server_limit_learn(server, (struct server_limit){.sid = from, .bytes = notice.tree_limit});
         server_attempt_on_notification(server, in->mono_us, from, &notice);
         election_on_notification(&server->election, fx, in->mono_us, from, &notice);
         server_after_election(server, fx, in);

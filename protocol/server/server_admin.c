@@ -28,6 +28,7 @@ void server_get_admin(void *self, struct admin *admin)
         .config_text = bytes_span(&server->config_text),
         .digests = &server->digests,
         .mem = server->mem,
+        .tree_limit = server_limit_get(server).bytes,
         .trace_mask = &server->trace_mask,
         .role = server->role,
         .serving = server_is_serving(server) && !server->stale.active,

@@ -129,6 +129,14 @@ static void server_enter(struct server *server, struct fx *fx, const struct inpu
     }
 }
 
+static void server_put_notice(const struct server *server, struct bytes *out)
+{
+    struct wire_vote notice = server->election.out.notice;
+
+    notice.tree_limit = server->config.tree_bytes_max;
+    wire_vote_put(out, &notice);
+}
+
 void server_after_election(struct server *server, struct fx *fx, const struct input *in)
 {
     struct election_out *out = &server->election.out;
@@ -137,7 +145,7 @@ void server_after_election(struct server *server, struct fx *fx, const struct in
     if (out->count > 0) {
         struct bytes *bytes = fx_out(fx);
         struct span frame;
-        wire_vote_put(bytes, &out->notice);
+        server_put_notice(server, bytes);
         frame = fx_copy(fx, bytes_span(bytes));
         for (uint32_t i = 0; i < out->count; i++) {
             peers_send(&server->peers, fx, in->mono_us, out->to[i], frame);
@@ -273,7 +281,7 @@ static void server_report_leader(struct server *server, struct fx *fx, const str
     struct bytes *out = fx_out(fx);
 
     election_report(&server->election);
-    wire_vote_put(out, &server->election.out.notice);
+    server_put_notice(server, out);
     peers_send_to_non_voters(&server->peers, fx, in->mono_us, &server->members.ensemble,
                              fx_copy(fx, bytes_span(out)));
     server_after_election(server, fx, in);

@@ -15,6 +15,7 @@
 #include "protocol/server/server.h"
 #include "protocol/server/server_backup.h"
 #include "protocol/server/server_gate.h"
+#include "protocol/server/server_limit.h"
 #include "protocol/store/digest_check.h"
 #include "protocol/store/history.h"
 #include "protocol/store/store.h"
@@ -190,6 +191,7 @@ struct server {
     bool kept_locals;       /* local sessions are kept too: `locals` stays valid */
 
     struct server_backup backup;
+    struct server_limits limits;
 
     struct tree_result result;
     struct bytes txn;              /* scratch for prep */

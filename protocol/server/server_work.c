@@ -65,6 +65,7 @@ void server_execute(struct server *server, struct fx *fx, const struct input *in
 {
     int64_t zxid = server_next_zxid(server);
     struct prep_stamp stamp = {.zxid = zxid, .wall_ms = in->wall_ms, .now_us = in->mono_us};
+    const struct server_limit limit = server_limit_get(server);
     uint64_t pending;
     enum err err;
 
@@ -75,6 +76,7 @@ void server_execute(struct server *server, struct fx *fx, const struct input *in
            NULL); /* only a serving leader or standalone server makes transactions */
     bytes_clear(&server->txn);
     pending = prep_pending(server->prep);
+    prep_set_tree_limit(server->prep, limit.bytes);
     err = prep_request(server->prep, request, &stamp, &server->txn);
     if (err == ERR_OK && prep_last_excess(server->prep) != NULL) {
         server_trace_excess(fx, prep_last_excess(server->prep));
@@ -91,6 +93,8 @@ void server_execute(struct server *server, struct fx *fx, const struct input *in
     }
     if (err != ERR_OK || server->txn.failed) {
         server_halt_out_of_memory(fx);
+    } else if (limit.bytes > 0) {
+        server_limit_report(server, fx, limit);
     }
 }
 

@@ -1,6 +1,7 @@
 #include "protocol/wire/wire_vote.h"
 
 #include "base/ensure.h"
+#include "base/minmax.h"
 #include "base/text.h"
 
 #define VOTE_BYTES_28 28
@@ -134,6 +135,9 @@ static enum err wire_vote_decode_config(struct span payload, struct wire_vote *v
         return ERR_SHORT;
     }
     vote->config = span_make(payload.at + 44, len);
+    if (payload.len - 44 - len >= 12 && peek_u32(payload.at + 44 + len) == WIRE_VOTE_LIMIT_MAGIC) {
+        vote->tree_limit = MAX((int64_t)peek_u64(payload.at + 48 + len), 0);
+    }
     return ERR_OK;
 }
 
@@ -197,6 +201,10 @@ void wire_vote_encode(struct bytes *bytes, const struct wire_vote *vote)
         bytes_u32(bytes, (uint32_t)vote->config.len);
         if (vote->config.len > 0) {
             bytes_raw(bytes, vote->config.at, vote->config.len);
+        }
+        if (vote->tree_limit > 0) {
+            bytes_u32(bytes, WIRE_VOTE_LIMIT_MAGIC);
+            bytes_u64(bytes, (uint64_t)vote->tree_limit);
         }
         return;
     }

@@ -61,11 +61,15 @@ struct wire_vote {
     int64_t peer_epoch;     /* VOTE_28: zxid >> 32 */
     int32_t version;        /* 0 unless VOTE_FULL */
     struct span config;     /* text of the committed configuration; empty when there is none */
+    /* From Terrarium, {int WIRE_VOTE_LIMIT_MAGIC; long bytes} follows the configuration if the
+     * sender limits its tree. Apache ignores it (FastLeaderElection.WorkerReceiver). */
+    int64_t tree_limit; /* 0 or less: none */
 };
+#define WIRE_VOTE_LIMIT_MAGIC 0x5452524cu
 
 /* Decode the payload of one frame. Errors (the message is to be ignored): ERR_SHORT below 28 bytes
  * or where a field is cut off, ERR_RANGE for an unknown state, ERR_LONG for a configuration length
- * that is negative or above the payload's. Bytes after the configuration are ignored. */
+ * that is negative or above the payload's. Unknown bytes at the end are ignored. */
 enum err wire_vote_decode(struct span payload, struct wire_vote *vote);
 /* The payload without frame. */
 void wire_vote_encode(struct bytes *bytes, const struct wire_vote *vote);

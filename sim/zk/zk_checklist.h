@@ -62,7 +62,8 @@
       "a membership becomes active only when quorums of the old and the new members have it, and " \
       "a server never returns to an older one (LV-8)")                                             \
     X(EPHEMERALS, "ephemerals", "an ephemeral node exists exactly as long as its session (SE-4)")  \
-    X(QUOTA, "quota", "a server's quota usage matches its tree")                                   \
+    X(QUOTA, "quota",                                                                              \
+      "a server's quota usage matches its tree, and the tree stays within its limit")              \
     X(ANSWERED, "answered",                                                                        \
       "a healthy server sends each response and watch event promptly (CL-9)")                      \
     X(UNBLOCKED, "unblocked", "a server that serves clients never blocks on a data or log file")   \
@@ -205,7 +206,8 @@ static_assert(ZK_CHECKS <= 64, "a set of checks has 64 bits");
     X(DEPARTURES, departures)       \
     X(LINKS, links)                 \
     X(DIRECTORIES, directories)     \
-    X(METRICS, metrics)
+    X(METRICS, metrics)             \
+    X(TREE_LIMIT, tree_limit)
 
 enum zk_family_id {
 #define X(NAME, name) ZK_FAMILY_##NAME,

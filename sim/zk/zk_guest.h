@@ -284,6 +284,7 @@ struct zk_run {
     struct zk_replay *replay; /* zk_replay.c; NULL without a door */
     bool record_dropped;      /* a `drop` line has removed a record from a connection */
     bool has_users;           /* the cluster line has users= */
+    bool has_own_tree_limits; /* `limit-tree` has run, so `config` may not have a server's limit */
     bool peers_log_in;        /* a server has, or has had, quorum SASL settings */
     struct zk_access access;  /* the ACLs and digest identities so far: zk_credentials.c */
     struct zk_programs programs;

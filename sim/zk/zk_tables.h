@@ -21,7 +21,7 @@ uint32_t zk_role_most(const struct guest_value *options, uint32_t clients, uint3
 /* Path prefixes of nodes that no operation creates: servers do, or `history` lines (/h1-8). */
 #define ZK_NODES_KNOWN "/zookeeper|/h1|/h2|/h3|/h4|/h5|/h6|/h7|/h8|/h9"
 /* zk_verbs.c, zk_verbs_ops.c, zk_recipes.c */
-#define ZK_VERBS 54u
+#define ZK_VERBS 55u
 extern const struct guest_verb zk_verbs[];
 /* zk_conditions.c, zk_asks.c */
 #define ZK_CONDITIONS 34u

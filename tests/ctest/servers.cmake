@@ -130,6 +130,7 @@ server_test(apache.admin apache 30 admin.sh)
 server_test(apache.observers apache 40 observers.sh)
 server_test(apache.empty_member apache 60 empty_member.py ${program} apache)
 server_test(apache.followers servers 15 apache_followers.py)
+server_test(apache.tree_limit servers 6 tree_limit.py ${program})
 server_test(apache.read_only_conf apache 10 read_only_conf_apache.py)
 server_test(apache.late_leader servers 10 late_leader.py)
 server_test(apache.malformed servers 5 malformed.py)
@@ -159,6 +160,8 @@ set(needs build.release.${previous})
 server_test(release.previous servers 40 releases.sh ${previous})
 terrarium_test(release.empty_member shipped 30 SERVERS NEEDS ${needs} COMMAND sh -c
                "${python} tests/live/empty_member.py ${program} $(tests/live/build_release.sh ${previous})")
+terrarium_test(release.tree_limit shipped 3 SERVERS NEEDS ${needs} COMMAND sh -c
+               "${python} tests/live/tree_limit.py ${program} $(tests/live/build_release.sh ${previous})")
 terrarium_test(release.tls_upgrade servers 12 SERVERS NEEDS ${needs} COMMAND sh -c
                "${python} tests/live/tls_hosts.py ${program} $(tests/live/build_release.sh ${previous})")
 

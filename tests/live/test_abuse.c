@@ -285,7 +285,7 @@ START_TEST(test_memory_ends_in_order)
     }
     getrlimit(RLIMIT_AS, &usual);
     little = (struct rlimit){.rlim_cur = 250000000, .rlim_max = usual.rlim_max};
-    rig_make(&rig, 1, "");
+    rig_make(&rig, 1, "terrarium.maxTreeBytes=-1\n");
     setrlimit(RLIMIT_AS, &little);
     rig_start_all(&rig);
     setrlimit(RLIMIT_AS, &usual);

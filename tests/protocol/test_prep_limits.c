@@ -1,6 +1,7 @@
 /* Prep: every transaction can be read back, and a request whose transaction would be too large is
  * refused. */
 #include "protocol/help_prep.h"
+#include "protocol/request/prep_limit.h"
 
 #include <check.h>
 #include <stdio.h>
@@ -250,6 +251,70 @@ START_TEST(test_nodes_in_flight_count_for_the_bound)
 }
 END_TEST
 
+/* The open ACL has 23 bytes. */
+constexpr int64_t SHORT_NODE_BYTES = TREE_NODE_BYTES + 23 + 2;
+
+START_TEST(test_the_tree_grows_exactly_to_its_limit)
+{
+    struct prep_options options = prep_options_default(true);
+    struct wire_request fitting = create_of("/a", span_text("x"));
+    struct wire_request one_byte_more = create_of("/b", span_text("xx"));
+    int64_t limit;
+
+    bench_begin(&options);
+    limit = tree_get_size(bench.tree).total + 2 * (SHORT_NODE_BYTES + 1);
+    prep_set_tree_limit(bench.prep, limit);
+
+    ck_assert_int_eq(bench_prepare(&fitting), ZK_OK);
+    ck_assert_int_eq(bench_prepare(&one_byte_more), ZK_QUOTAEXCEEDED);
+    ck_assert_int_eq(prep_last_refused_bytes(bench.prep), limit + 1);
+    ck_assert_int_eq(prepare_creates(1), ZK_QUOTAEXCEEDED);
+    fitting = create_of("/b", span_text("x"));
+    ck_assert_int_eq(bench_prepare(&fitting), ZK_OK);
+    ck_assert_int_eq(prep_last_refused_bytes(bench.prep), 0);
+
+    bench_apply_all();
+    ck_assert_int_eq(tree_get_size(bench.tree).total, limit);
+    ck_assert_int_eq(bench_create("/c", 0), ZK_QUOTAEXCEEDED);
+    bench_apply_all();
+    bench_end();
+}
+END_TEST
+
+START_TEST(test_each_kind_of_growth_has_its_bound)
+{
+    static const struct {
+        struct tree_size before, after; /* total, persistent; the limit is 80,000 */
+        bool admitted;
+    } cases[] = {
+        {{79000, 70000}, {80000, 71000}, true},
+        {{79000, 70000}, {80001, 71001}, false},
+        {{80000, 80000}, {84096, 80000}, true}, /* the reserve */
+        {{80000, 80000}, {84097, 80000}, false},
+        {{89000, 10000}, {90000, 10000}, true},
+        {{89000, 10000}, {90001, 10000}, false},
+        {{90000, 79000}, {90000, 80000}, true}, /* ephemerals become persistent */
+        {{90000, 79000}, {89999, 80001}, false},
+        {{209000, 200000}, {210000, 200000}, true}, /* a tree that was loaded */
+        {{209000, 200000}, {210001, 200000}, false},
+        {{300000, 200000}, {300000, 200000}, true},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        ck_assert_msg(prep_limit_admits(80000, cases[i].before, cases[i].after) ==
+                          cases[i].admitted,
+                      "case %zu", i);
+    }
+}
+END_TEST
+
+START_TEST(test_the_reserve_for_sessions_follows_the_limit)
+{
+    ck_assert_uint_eq(prep_limit_sessions(1), 10000);
+    ck_assert_uint_eq(prep_limit_sessions(INT64_C(64) << 20), 32768);
+}
+END_TEST
+
 Suite *suite_prep_limits(void);
 Suite *suite_prep_limits(void)
 {
@@ -262,6 +327,9 @@ Suite *suite_prep_limits(void)
     tcase_add_test(all, test_a_multi_that_grows_too_long_fails_at_the_op_without_room);
     tcase_add_test(all, test_nodes_are_bounded);
     tcase_add_test(all, test_nodes_in_flight_count_for_the_bound);
+    tcase_add_test(all, test_the_tree_grows_exactly_to_its_limit);
+    tcase_add_test(all, test_each_kind_of_growth_has_its_bound);
+    tcase_add_test(all, test_the_reserve_for_sessions_follows_the_limit);
     tcase_add_test(all, test_going_beyond_a_quota_is_told);
     suite_add_tcase(suite, all);
     return suite;

@@ -145,6 +145,16 @@ static void toggle_quotas(struct guest_run *run)
     zk_of(run)->config.enforce_quota = !zk_of(run)->config.enforce_quota;
 }
 
+static void lower_tree_limit(struct guest_run *run)
+{
+    zk_of(run)->config.tree_bytes_max = 2000;
+}
+
+static void raise_tree_limit(struct guest_run *run)
+{
+    zk_of(run)->config.tree_bytes_max *= 2;
+}
+
 static void ask_for_other_timeout(struct guest_run *run)
 {
     zk_of(run)->clients[0].asked_ms--;
@@ -223,6 +233,9 @@ static void lower_version(struct guest_run *run)
     "at +0s c1 create /a\nat +0s c1 create /zookeeper/quota/a\n"                  \
     "at +0s c1 create /zookeeper/quota/a/zookeeper_limits \"countHardLimit=1\"\n" \
     "at +0s c1 create /zookeeper/quota/a/zookeeper_stats\n" LATER "at +0s c1 create /a/b\n" END
+#define LIMITED(write)                           \
+    ENSEMBLE_WITH("terrarium.maxTreeBytes=8000") \
+    "at +0s c1 create /a\n" LATER "at +0s c1 " write "\n" END
 #define CHANGED RECONFIG "at +0s c1 reconfig remove=s2\nat +100ms c1 create /a\n"
 
 const struct forge_case model_cases[] = {
@@ -279,6 +292,9 @@ const struct forge_case model_cases[] = {
      NODE "at +100ms c1 multi \"set /a x; set /a yy\"\non s1 sends REPLY\n    tamper\n" END,
      expect_other_stat},
     {"quota", "exceeds a hard quota", ENSEMBLE FULL_QUOTA, toggle_quotas},
+    {"quota", "its persistent znodes grow", LIMITED("create /b bytes=800"), lower_tree_limit},
+    {"quota", "its tree grow", LIMITED("create /b -e bytes=1100"), lower_tree_limit},
+    {"quota", "no enforced limit", LIMITED("create /b bytes=9000"), raise_tree_limit},
     {"quota", "no enforced limit", ENSEMBLE_WITH("enforceQuota=true") FULL_QUOTA, toggle_quotas},
     {"expiry", "gets a session timeout", ENSEMBLE LATER "at +0s c1 move s1\n" END,
      ask_for_other_timeout},

@@ -12,6 +12,7 @@
 #include "protocol/zab/zab_peer.h"
 #include "sim/world/faults.h"
 #include "sim/zk/checks/zk_inspections.h"
+#include "tree/size.h"
 
 #include <inttypes.h>
 
@@ -537,6 +538,7 @@ static void judge_gauges(const struct figures *f)
     const struct law laws[] = {
         {GAUGE(znode_count), EQUALS(tree_node_count(server->tree) + ADMIN_ROOTS)},
         {GAUGE(approximate_data_size), EQUALS(tree_data_bytes(server->tree) + ADMIN_ROOTS)},
+        {GAUGE(tree_bytes), EQUALS((uint64_t)tree_get_size(server->tree).total)},
         {GAUGE(ephemerals_count), EQUALS(tree_ephemeral_count(server->tree))},
         {GAUGE(global_sessions), EQUALS(tree_session_count(server->tree))},
         {GAUGE(local_sessions), EQUALS(server->locals.count)},

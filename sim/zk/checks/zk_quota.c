@@ -7,6 +7,7 @@
 #include "sim/zk/checks/zk_checks.h"
 #include "tree/node.h"
 #include "tree/quota.h"
+#include "tree/size.h"
 
 #include <inttypes.h>
 
@@ -179,22 +180,57 @@ static enum excess quota_excess(struct zk_run *zk, const struct tree *tree,
                : EXCESS_NONE;
 }
 
-/* At least as many as the znodes that the tree has with the proposals before `zxid`. */
-static uint64_t count_most_nodes(const struct server_view *view, int64_t zxid)
+struct tree_bound {
+    uint64_t nodes;
+    int64_t bytes;
+};
+
+/* At least as much as the tree has with the proposals before `zxid`. */
+static struct tree_bound bound_tree(const struct server_view *view, int64_t zxid)
 {
     constexpr uint64_t CREATE_LEAST_BYTES = 24;
     const struct history_txn *txn;
-    uint64_t count = tree_node_count(view->tree);
+    struct tree_bound most = {tree_node_count(view->tree), tree_get_size(view->tree).total};
 
     if (view->history == nullptr) {
-        return count; /* an unmodified server shows only its tree */
+        return most; /* an unmodified server shows only its tree */
     }
     for (uint64_t i = history_after(view->history, tree_zxid(view->tree));
          (txn = history_at(view->history, i)) != nullptr && txn->zxid < zxid; i++) {
-        count +=
+        const uint64_t creates =
             txn->type == OP_MULTI ? txn->bytes.len / CREATE_LEAST_BYTES : zk_is_create(txn->type);
+
+        most.nodes += creates;
+        most.bytes += (int64_t)creates * TREE_NODE_BYTES + (int64_t)txn->bytes.len;
     }
-    return count;
+    return most;
+}
+
+/* Could the request take a tree of `bytes` beyond terrarium.maxTreeBytes? A Byzantine server can
+ * announce any limit, and the length of an ACL is known only for the open one. */
+static bool may_overfill(const struct zk_run *zk, const struct zk_call *call, int64_t bytes)
+{
+    constexpr size_t SEQUENCE_DIGITS = 11;
+
+    if (zk->config.tree_bytes_max <= 0) {
+        return zk->has_own_tree_limits;
+    }
+    if (zk->has_own_tree_limits || zk_has_faulty_server(zk) || zk->programs.has_server) {
+        return true;
+    }
+    for (uint32_t i = 0; i < call->part_count; i++) {
+        const struct zk_part *part = &call->parts[i];
+
+        bytes += part->length;
+        if (zk_is_create(part->op)) {
+            if (part->acl != ZK_MODEL_ACL_OPEN) {
+                return true;
+            }
+            bytes +=
+                TREE_NODE_BYTES + (int64_t)(part->path.len + SEQUENCE_DIGITS + acl_open().raw.len);
+        }
+    }
+    return bytes > zk->config.tree_bytes_max;
 }
 
 /* A leader compares a write with the usage in its tree, without the writes in flight. That tree is
@@ -204,6 +240,7 @@ static void on_proposal(struct zk_run *zk, uint32_t process, const struct zk_txn
     const struct zk_call *call = zk_op_at(zk, txn->tag)->call;
     const struct zk_txn *applied;
     struct server_view view;
+    struct tree_bound most;
     enum excess excess;
     char buffer[ZK_WORDS_MAX];
     struct text text;
@@ -215,9 +252,12 @@ static void on_proposal(struct zk_run *zk, uint32_t process, const struct zk_txn
         return;
     }
     applied = zk_ledger_find(&zk->ledger, tree_zxid(view.tree));
-    if (applied == NULL || !applied->committed || applied->committed_us >= sim_now(zk->run->sim) ||
-        (call->parts->op != OP_SET_DATA &&
-         count_most_nodes(&view, txn->zxid) >= (uint64_t)zk->config.nodes_max)) {
+    if (applied == NULL || !applied->committed || applied->committed_us >= sim_now(zk->run->sim)) {
+        return;
+    }
+    most = bound_tree(&view, txn->zxid);
+    if ((call->parts->op != OP_SET_DATA && most.nodes >= (uint64_t)zk->config.nodes_max) ||
+        (code == ZK_QUOTAEXCEEDED && may_overfill(zk, call, most.bytes))) {
         return;
     }
     /* The size that a setData replaces may be that of a write in flight. */

@@ -13,6 +13,7 @@
 struct tree_tally {
     uint64_t nodes, bytes, digest, limits, acl_refs;
     uint64_t kinds[NODE_KIND_MASK + 1];
+    uint64_t sizes[NODE_KIND_MASK + 1]; /* as the limit of the tree counts them */
 };
 
 static bool is_indexed(const struct index *index, const struct node *node)
@@ -110,11 +111,19 @@ static void inspect_tree(const struct zk_inspection *inspection, const struct tr
         sum.limits += quota_is_limits(tree, node);
         sum.acl_refs += node->acl != NULL;
         sum.kinds[node_kind(node)]++;
+        sum.sizes[node_kind(node)] += (uint64_t)TREE_NODE_BYTES + node_path_len(node) +
+                                      node->data_len + node_acl(node).raw.len;
     }
     zk_inspect_count(inspection, "znodes in its index", tree->index.count, sum.nodes);
     zk_inspect_require(inspection, sum.nodes <= UINT64_C(16) * tree->index.bucket_count,
                        "has an index of znodes that does not grow with its tree");
     zk_inspect_count(inspection, "bytes in the total of its tree", tree->data_bytes, sum.bytes);
+    zk_inspect_count(inspection, "bytes of persistent znodes in its total",
+                     (uint64_t)tree->size.persistent,
+                     sum.sizes[NODE_PERSISTENT] + sum.sizes[NODE_TTL]);
+    zk_inspect_count(inspection, "bytes of ephemerals and containers in its total",
+                     (uint64_t)(tree->size.total - tree->size.persistent),
+                     sum.sizes[NODE_EPHEMERAL] + sum.sizes[NODE_CONTAINER]);
     zk_inspect_count(inspection, "quotas in its total", tree->quota_count, sum.limits);
     zk_inspect_count(inspection, "ephemeral nodes in its total", tree->ephemeral_count,
                      sum.kinds[NODE_EPHEMERAL]);

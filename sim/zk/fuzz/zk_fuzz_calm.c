@@ -374,6 +374,7 @@ static const struct theme feature_themes[] = {
     {fuzz_write_reconfig_rules, 1, 3, 2, THEME_FRAGILE},
     {fuzz_write_seats, 1, 3, 3, THEME_FRAGILE},
     {fuzz_write_tree_limits, 1, 3, 2, THEME_FRAGILE},
+    {fuzz_write_tree_bytes, 1, 3, 3, THEME_FRAGILE},
     {fuzz_write_watch_paths, 1, 3, 1, THEME_FRAGILE},
     {fuzz_write_transaction_sizes, 1, 3, 2, THEME_FRAGILE},
     {fuzz_write_lifetimes, 1, 3, 2, THEME_FRAGILE},

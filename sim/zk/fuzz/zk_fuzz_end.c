@@ -58,7 +58,10 @@ void fuzz_put_last_write(struct fuzz *fuzz, const char *core)
         }
         fuzz_put(fuzz, "within 60s of progress expect connected c91\n");
     }
-    fuzz_put(fuzz, "at +0s    c91 set / \"last\" as Last\n");
+    /* A full tree takes only writes that do not grow it. */
+    fuzz_put(fuzz, fuzz_is_set(fuzz, "terrarium.maxTreeBytes")
+                       ? "at +0s    c91 set / \"\" as Last\n"
+                       : "at +0s    c91 set / \"last\" as Last\n");
     fuzz_put(fuzz, fuzz->short_epochs ? "within 60s of progress expect value / \"last\" at leader"
                                       : "within 60s of progress expect Last is acknowledged");
 }

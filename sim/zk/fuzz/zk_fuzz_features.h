@@ -28,6 +28,9 @@ void fuzz_write_quotas(struct fuzz *fuzz);
 void fuzz_write_read_limits(struct fuzz *fuzz);
 void fuzz_write_reconfig_rules(struct fuzz *fuzz);
 
+/* ---- zk_fuzz_tree_bytes.c ---- */
+void fuzz_write_tree_bytes(struct fuzz *fuzz);
+
 /* ---- zk_fuzz_capacity.c ---- */
 void fuzz_write_seats(struct fuzz *fuzz);
 void fuzz_write_tree_limits(struct fuzz *fuzz);

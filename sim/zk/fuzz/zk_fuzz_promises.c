@@ -39,6 +39,7 @@ void fuzz_write_contention(struct fuzz *fuzz)
         "terrarium.maxSessionRequests=[1..4]",
         "terrarium.maxWatches=[2..12]",
         "terrarium.maxNodes=[8..30]",
+        "terrarium.maxTreeBytes=[2000..8000]",
         "DigestAuthenticationProvider.enabled=false",
     };
     uint64_t rounds = fuzz_between(fuzz, 4, 14);

@@ -6,11 +6,12 @@
 #define NEEDS_MEMBERS  4u /* needs a fixed membership */
 #define NEEDS_THREE    8u
 #define NEEDS_FIVE     16u
-#define CUSTOM_QUORUMS 32u  /* not every majority is a quorum */
-#define FEW_AT_ONCE    64u  /* request limits: writes reach the disk one by one */
-#define SMALL_FRAMES   128u /* the server may reject a full setWatches request */
-#define VISIBLE        256u /* clients get other results, or get them later */
-#define RECOVERS       512u /* servers or sessions recover in another way */
+#define CUSTOM_QUORUMS 32u   /* not every majority is a quorum */
+#define FEW_AT_ONCE    64u   /* request limits: writes reach the disk one by one */
+#define SMALL_FRAMES   128u  /* the server may reject a full setWatches request */
+#define VISIBLE        256u  /* clients get other results, or get them later */
+#define RECOVERS       512u  /* servers or sessions recover in another way */
+#define FILLS_TREE     1024u /* even a setData may fail, but some endings wait for a new value */
 
 /* Lines of zoo.cfg, with placeholders as in fuzz_print. */
 static const struct {
@@ -48,6 +49,7 @@ static const struct {
     {SMALL_FRAMES, "jute.maxbuffer=70000\nterrarium.bufferBytes=1000000"},
     {VISIBLE, "terrarium.maxWatches=[1..60]"},
     {VISIBLE, "terrarium.maxNodes=[30..400]"},
+    {VISIBLE | FILLS_TREE, "terrarium.maxTreeBytes=[7000..100000]"},
     {NEEDS_ENSEMBLE | VISIBLE,
      "leader.maxConcurrentSnapSyncs=1\nleader.maxConcurrentDiffSyncs=[1..2]"},
     {NEEDS_ENSEMBLE | VISIBLE, "snapshotSizeFactor=-1"},
@@ -92,6 +94,7 @@ static bool setting_fits(struct fuzz *fuzz, uint32_t flags, uint32_t chosen)
            ((flags & NEEDS_THREE) == 0 || fuzz->voters == 3) &&
            ((flags & NEEDS_FIVE) == 0 || fuzz->voters == 5) &&
            ((flags & NEEDS_MEMBERS) == 0 || (fuzz->joiners == 0 && !fuzz->own_members)) &&
+           ((flags & FILLS_TREE) == 0 || (!fuzz->short_epochs && !fuzz_has(fuzz, BIT(SUDDEN)))) &&
            /* the client could never reconnect, as with Apache */
            ((flags & SMALL_FRAMES) == 0 || !fuzz_sets_long_watches(fuzz));
 }

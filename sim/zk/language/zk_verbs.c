@@ -10,6 +10,7 @@
 #include "sim/zk/language/zk_fork.h"
 #include "sim/zk/language/zk_liveness.h"
 #include "sim/zk/language/zk_recipes.h"
+#include "sim/zk/language/zk_settings.h"
 #include "sim/zk/report/zk_probes.h"
 #include "sim/zk/report/zk_report.h"
 #include "sim/zk/zk_sasl.h"
@@ -372,5 +373,7 @@ const struct guest_verb zk_verbs[] = {
      "let the later connections of {CLIENT} come[ from {address}][ with the certificate of "
      "{certificate}]",
      zk_run_origin},
+    {"limit-tree", GUEST_ON_NONE, false, false, PARAMS(zk_limit_tree_params),
+     "limit the tree of {WHO} to {BYTES} bytes from the next start on", zk_run_limit_tree},
 };
 static_assert(ARRAY_COUNT(zk_verbs) == ZK_VERBS, "zk_tables.h knows how many");

@@ -1,6 +1,7 @@
 /* zk_verbs_sasl.c - verbs for SASL: logins of clients, and the quorum credentials of servers. */
 #include "protocol/client/client_login.h"
 #include "protocol/config/properties.h"
+#include "sim/zk/language/zk_settings.h"
 #include "sim/zk/language/zk_verbs.h"
 #include "sim/zk/zk_sasl.h"
 
@@ -80,24 +81,6 @@ static bool has_only_quorum_keys(struct guest_run *run, struct span lines)
     return err == ERR_MISSING;
 }
 
-/* Later lines of a configuration take precedence. */
-static enum err append_config(struct guest_run *run, uint32_t process, const struct text *lines)
-{
-    struct span before = sim_config(run->sim, process);
-    struct bytes config;
-    bool failed;
-
-    bytes_init(&config, run->mem);
-    bytes_raw(&config, before.at, before.len);
-    bytes_raw(&config, lines->at, lines->len);
-    failed = config.failed;
-    if (!failed) {
-        sim_set_config(run->sim, process, bytes_span(&config));
-    }
-    bytes_drop(&config);
-    return failed ? ERR_MEMORY : ERR_OK;
-}
-
 enum err zk_run_quorum_login(struct guest_run *run, const struct guest_call *call)
 {
     const struct guest_value *values = call->values;
@@ -106,7 +89,6 @@ enum err zk_run_quorum_login(struct guest_run *run, const struct guest_call *cal
         values[QUORUM_JAAS].given ? &values[QUORUM_JAAS] : &run->options[ZK_OPTION_JAAS];
     char buffer[ZK_CONFIG_MAX];
     struct text lines;
-    enum err err = ERR_OK;
 
     text_init(&lines, buffer, sizeof(buffer));
     if ((values[QUORUM_USER].given || values[QUORUM_JAAS].given) &&
@@ -126,9 +108,5 @@ enum err zk_run_quorum_login(struct guest_run *run, const struct guest_call *cal
         return lines.cut ? ERR_LONG : ERR_FORMAT;
     }
     ((struct zk_run *)run->state)->peers_log_in = true;
-    for (uint32_t p = guest_set_next(who, 0); err == ERR_OK && p != SIM_NONE;
-         p = guest_set_next(who, p + 1)) {
-        err = guest_is_client(run, p) ? ERR_RANGE : append_config(run, p, &lines);
-    }
-    return err;
+    return zk_settings_append(run, who, &lines);
 }
