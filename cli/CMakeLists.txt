@@ -1,7 +1,7 @@
 # The two executables, in the root of the build directory. `terrarium` is complete, and `terrarium-server` lacks the simulator.
 find_package(Git QUIET)
 
-file(GLOB operator_sources CONFIGURE_DEPENDS print.c version.c bench/*.c bench/*/*.c link/*.c server/*.c shell/*.c store/*.c)
+file(GLOB operator_sources CONFIGURE_DEPENDS moment.c print.c version.c bench/*.c bench/*/*.c link/*.c server/*.c shell/*.c store/*.c)
 add_library(operator_commands STATIC ${operator_sources})
 target_include_directories(operator_commands PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/include)
 target_link_libraries(operator_commands PUBLIC command lines live terrarium_libs_cli terrarium_flags)

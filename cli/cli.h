@@ -16,9 +16,13 @@ void cli_accept_version_flag(int argc, char **argv);
 /* Read a line from standard input, with terminal echo off. Prints an error on failure. */
 bool cli_read_password(const char *command, char *buffer, int size);
 
+struct scenario;
+/* `expand` of struct cli_host: incident/own_ensemble.c. */
+bool own_ensemble_expand(const struct scenario *scenario, struct bytes *out);
+
 extern const struct cli_command cli_sim_list, cli_sim_check, cli_sim_new, cli_sim_images,
     cli_server, cli_shell, cli_word, cli_log, cli_snapshot, cli_version, cli_bench, cli_recover,
-    cli_log_copy, cli_digest, cli_hand_over, cli_backup;
+    cli_log_copy, cli_digest, cli_hand_over, cli_backup, cli_incident;
 /* The commands that need no simulator. The help lists them before and after those that do. */
 #define CLI_SERVER_COMMANDS                                                                 \
     &cli_server, &cli_shell, &cli_word, &cli_hand_over, &cli_backup, &cli_digest, &cli_log, \

@@ -13,23 +13,13 @@
 
 /* main.c - the entry point and command table of the complete program, `terrarium`. */
 
-static const struct cli_command *const commands[] = {CLI_SERVER_COMMANDS,
-                                                     &cli_sim_run,
-                                                     &cli_sim_list,
-                                                     &cli_sim_explain,
-                                                     &cli_sim_format,
-                                                     &cli_sim_twice,
-                                                     &cli_sim_fuzz,
-                                                     &cli_sim_explore,
-                                                     &cli_sim_shrink,
-                                                     &cli_sim_mutants,
-                                                     &cli_sim_new,
-                                                     &cli_sim_images,
-                                                     &cli_sim_maelstrom,
-                                                     &cli_sim_check,
-                                                     &cli_test_server,
-                                                     CLI_OTHER_COMMANDS,
-                                                     NULL};
+static const struct cli_command *const commands[] = {
+    CLI_SERVER_COMMANDS, &cli_incident,      &cli_sim_run,
+    &cli_sim_list,       &cli_sim_explain,   &cli_sim_format,
+    &cli_sim_twice,      &cli_sim_fuzz,      &cli_sim_explore,
+    &cli_sim_shrink,     &cli_sim_mutants,   &cli_sim_new,
+    &cli_sim_images,     &cli_sim_maelstrom, &cli_sim_check,
+    &cli_test_server,    CLI_OTHER_COMMANDS, NULL};
 
 /* One command can write many pages, and warns once. */
 static void warn_of_missing_module(void)
@@ -78,7 +68,8 @@ int main(int argc, char **argv)
     cli_host = (struct cli_host){.programs = &unmodified_programs,
                                  .realnet = &realnet_processes,
                                  .pack = pack,
-                                 .module_for = module_for};
+                                 .module_for = module_for,
+                                 .expand = own_ensemble_expand};
     unmodified_init();
     guests_set(cli_built_guests);
     cli_accept_version_flag(argc, argv);

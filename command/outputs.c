@@ -23,6 +23,7 @@ static const struct output_kind kinds[] = {
     {"view", "a recorded run", {"*<title>Terrarium run</title>*", "{\"version\":*\n\"name\":*"}},
     {"report", "a report", {"*<title>Benchmark: *", "*<title>Byzantine fuzzing of *"}},
     {"out", "a scenario from `sim shrink`", {"# Shrunk from *"}},
+    {"draft", "a scenario from `incident`", {"# Drafted by `terrarium incident`*"}},
     {"save", "a recording", {"# A recording of `terrarium test-server`*"}},
 };
 

@@ -100,7 +100,7 @@ static void usage(FILE *out)
                  "examples: terrarium server 2181 DATADIR\n"
                  "          terrarium cli ls /\n");
     fputs(cli_program.lacks_simulator
-              ? "\nFor the simulator (`sim` and `test-server`), " GET_SIMULATOR ".\n"
+              ? "\nFor the simulator (`sim`, `incident` and `test-server`), " GET_SIMULATOR ".\n"
               : "          terrarium sim run failover/after_quorum_logged\n",
           out);
 }
@@ -240,7 +240,7 @@ static int run(int count, char **words, bool help)
     const struct cli_command *command;
 
     if (cli_program.lacks_simulator && count > 0 &&
-        (sim_given || strcmp(words[0], "test-server") == 0)) {
+        (sim_given || strcmp(words[0], "test-server") == 0 || strcmp(words[0], "incident") == 0)) {
         cli_error(words[0],
                   "this command needs the simulator, which is not installed; " GET_SIMULATOR);
         return CLI_USAGE;

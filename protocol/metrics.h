@@ -175,7 +175,7 @@
 /* Spreads: a summary plus percentiles, of times in ms. S: derived, see enum metric_made. */
 #define METRIC_SPREAD_MAP(X, O, S)                                \
     O("prep_processor_queue_time_ms")                             \
-    O("jvm_pause_time_ms")                                        \
+    X(PAUSE_MS, "jvm_pause_time_ms")                              \
     O("close_session_prep_time")                                  \
     S("read_commitproc_time_ms", METRIC_READS)                    \
     X(UPDATE_MS, "updatelatency")                                 \

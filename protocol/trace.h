@@ -48,8 +48,9 @@
     X(DISK_ERROR, "disk-error", "err", "cleanup", "", "file") /* cleanup: the server continues */  \
     /* sessions and watches at a server */                                                         \
     X(SESSION_OPENED, "session-opened", "session", "timeout", "zxid", "")                          \
-    X(SESSION_EXPIRED, "session-expired", "session", "", "", "why")                                \
-    X(SESSION_CLOSED, "session-closed", "session", "ephemerals", "zxid", "")                       \
+    X(SESSION_EXPIRED, "session-expired", "session", "timeout", "ephemerals", "why")               \
+    X(SESSION_CLOSED, "session-closed", "session", "ephemerals", "zxid",                           \
+      "host") /* at a learner, of a client whose session has expired */                            \
     X(SESSION_UPGRADED, "session-upgraded", "session", "timeout", "zxid",                          \
       "") /* a local one became global */                                                          \
     X(WATCH_FIRED, "watch-fired", "session", "type", "zxid", "path")                               \
@@ -108,7 +109,8 @@
     X(TREE_FILLS, "tree-fills", "bytes", "limit", "server", "")       /* it is near the limit */   \
     X(TREE_HAS_ROOM, "tree-has-room", "bytes", "limit", "server", "") /* no longer */              \
     X(TREE_FULL, "tree-full", "bytes", "limit", "server", "")         /* a write is refused */     \
-    X(AWAITS_VOTERS, "awaits-voters", "count", "", "", "servers") /* an empty member cannot vote */
+    X(AWAITS_VOTERS, "awaits-voters", "count", "", "", "servers") /* an empty one cannot vote */   \
+    X(PAUSED, "was-paused", "ms", "most-ms", "", "") /* the bounds of a time without a step */
 
 enum trace_kind {
     TRACE_NONE = 0,

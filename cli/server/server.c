@@ -253,6 +253,9 @@ static bool server_introduce(struct server_log *log, const struct live_options *
     snprintf(line, sizeof line, "terrarium %s (commit %s), process %d, configuration %s",
              BUILT_VERSION, BUILT_COMMIT, (int)getpid(), path);
     server_log_line(log, "INFO", span_text(line));
+    log->has_id = !config->standalone && config->own_id >= 0;
+    log->id = config->own_id;
+    server_log_id(log);
     return server_check_settings(log, &files->source, options->config, config);
 }
 

@@ -5,6 +5,7 @@
 #include "cli/server/server_audit.h"
 #include "cli/server/server_away.h"
 #include "cli/server/server_debug.h"
+#include "cli/server/server_incident.h"
 #include "cli/server/server_limit_text.h"
 #include "cli/server/server_peer_login.h"
 #include "cli/server/server_phrase.h"
@@ -49,6 +50,16 @@ bool server_log_open(struct server_log *log)
     return true;
 }
 
+void server_log_id(struct server_log *log)
+{
+    char line[64];
+
+    if (log->has_id) {
+        snprintf(line, sizeof line, "this server has the id %" PRId64, log->id);
+        server_log_line(log, "INFO", span_text(line));
+    }
+}
+
 void server_log_reopen(void *context)
 {
     struct server_log *log = context;
@@ -69,6 +80,7 @@ void server_log_reopen(void *context)
     log_queue_close(old);
     log->last[0] = '\0';
     server_log_line(log, "INFO", span_text("reopened the log file"));
+    server_log_id(log);
 }
 
 /* The priority prefix of syslog, as the journal expects it on standard error. */
@@ -319,9 +331,10 @@ static const char *server_trace_text(const struct effect *trace, char buffer[SER
                  "ensemble members in configuration version 0x%" PRIx64 ": %.*s", trace->a,
                  (int)trace->bytes.len, (const char *)trace->bytes.at);
         break;
+    case TRACE_PAUSED:
     case TRACE_SESSION_EXPIRED:
-        snprintf(buffer, SERVER_TRACE_MAX, "session 0x%" PRIx64 " expired", trace->a);
-        break;
+    case TRACE_SESSION_CLOSED:
+        return server_incident_text(trace, buffer, SERVER_TRACE_MAX);
     case TRACE_CLIENTS_KEPT:
         snprintf(buffer, SERVER_TRACE_MAX,
                  "kept %" PRIu64 " clients connected for %" PRIu64 " ms without a leader; %" PRIu64
@@ -716,6 +729,9 @@ void server_log_trace(void *context, const struct effect *trace)
         server_log_awaited(context);
     }
     server_log_line(context, level, span_text(buffer));
+    if (trace->id == TRACE_RETIRED) {
+        server_log_id(context);
+    }
     if (trace->id == TRACE_ROLE || trace->id == TRACE_SERVING) {
         systemd_tell(ready, buffer);
     }

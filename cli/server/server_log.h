@@ -33,6 +33,8 @@ struct server_log {
     struct server_pause same_id;
     struct server_pause login;
     struct server_pause peer_sasl;
+    bool has_id; /* it is a member of an ensemble */
+    int64_t id;
     bool refused; /* the server refuses to run with the files in its directories */
 };
 
@@ -41,6 +43,8 @@ bool server_log_open(struct server_log *log);
 /* The callbacks of struct live_options; `context` is a struct server_log. */
 void server_log_reopen(void *context);
 void server_log_line(void *context, const char *level, struct span text);
+/* Name the server's id, so that a reader of a part of the log can tell whose it is. */
+void server_log_id(struct server_log *log);
 /* The start of each line: time and level, or the priority for the journal. Returns its length. */
 #define SERVER_LOG_STAMP 96u
 int server_log_stamp(const struct server_log *log, char buffer[SERVER_LOG_STAMP],

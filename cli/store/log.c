@@ -2,6 +2,7 @@
 #include "cli/cli.h"
 #include "cli/print.h"
 #include "cli/store/log_copy.h"
+#include "cli/store/log_filter.h"
 #include "command/json.h"
 #include "protocol/lines/zk_lines.h"
 #include "protocol/store/history.h"
@@ -20,6 +21,8 @@ struct log_view {
     bool json;
     bool quiet; /* print only errors and the summary */
     bool whole; /* do not truncate data */
+    bool apache;
+    struct log_filter filter;
 };
 
 /* A file that is being read. */
@@ -27,7 +30,8 @@ struct log_file {
     const struct log_view *view;
     const char *path;
     uint64_t count, bad;
-    uint64_t again; /* records whose zxid has occurred before */
+    uint64_t selected; /* by the filter */
+    uint64_t again;    /* records whose zxid has occurred before */
     int64_t first, last;
     int64_t dbid;
     int32_t version;
@@ -175,6 +179,10 @@ static void log_show(struct log_file *file, const struct log_record *record)
     file->first = file->count == 0 ? record->zxid : file->first;
     file->last = MAX(record->zxid, file->last);
     file->count++;
+    if (!log_filter_selects(&file->view->filter, &txn)) {
+        return;
+    }
+    file->selected++;
     if (file->view->quiet) {
         return;
     }
@@ -214,6 +222,9 @@ static void log_print_summary(const struct log_file *file, const struct log_read
         json_put_bool(&json, "summary", true);
         json_put_str(&json, "file", file->path);
         json_put_u64(&json, "transactions", file->count);
+        if (file->view->filter.is_set) {
+            json_put_u64(&json, "selected", file->selected);
+        }
         json_put_id(&json, "first", file->first);
         json_put_id(&json, "last", file->last);
         json_put_u64(&json, "bytes", size);
@@ -228,6 +239,9 @@ static void log_print_summary(const struct log_file *file, const struct log_read
     printf("%s: %" PRIu64 " transactions", file->path, file->count);
     if (file->count > 0) {
         printf(", zxid 0x%" PRIx64 " to 0x%" PRIx64, (uint64_t)file->first, (uint64_t)file->last);
+    }
+    if (file->view->filter.is_set) {
+        printf(", %" PRIu64 " of them selected", file->selected);
     }
     if (file->again > 0) {
         printf(", %" PRIu64 " of them repeat an earlier zxid", file->again);
@@ -346,41 +360,76 @@ static const struct cli_option log_options[] = {
     {"apache", 0, NULL,
      "use the output format of Apache's\n"
      "zkTxnLogToolkit.sh"},
+    {"from", 0, "TIME",
+     "print only transactions from this time on, such\n"
+     "as \"2027-01-09 21:30\" (UTC unless it has a zone)"},
+    {"to", 0, "TIME", "print only transactions up to this time"},
+    {"path", 0, "PATH", "print only those on this znode or below it"},
+    {"session", 0, "ID", "print only those of this session"},
 };
+
+/* Returns PRINT_GO, or an exit code if help or an error was printed. */
+static int log_take(struct cli_parse *parse, struct log_view *view, const char **paths)
+{
+    bool *const flags[] = {&view->json, &view->whole, &view->quiet, &view->apache};
+    uint32_t count = 0;
+    const char *value;
+    int option;
+
+    while ((option = cli_next(parse, &value)) != CLI_END) {
+        if (option == CLI_HELP || option == CLI_BAD) {
+            return option == CLI_HELP ? CLI_OK : CLI_USAGE;
+        }
+        if (option == CLI_WORD) {
+            paths[count++] = value;
+        } else if (log_options[option].value == NULL) {
+            *flags[option] = true;
+        } else if (!log_filter_take(&view->filter, log_options[option].name, value)) {
+            return CLI_USAGE;
+        }
+    }
+    if (count == 0) {
+        cli_error(parse->command->name, "expected at least one FILE");
+        return CLI_USAGE;
+    }
+    if (view->apache && (view->json || view->quiet || view->filter.is_set)) {
+        cli_error("--apache", "cannot be combined with --json or --quiet, or with a filter");
+        return CLI_USAGE;
+    }
+    return PRINT_GO;
+}
 
 static int log_main(const struct cli_command *command, int argc, char **argv)
 {
-    struct print_arguments arguments;
-    int code = print_take(command, argc, argv, &arguments);
+    struct cli_parse parse = {.command = command, .argc = argc, .argv = argv};
+    struct log_view view = {.filter = log_filter_none()};
+    const char **paths = calloc((size_t)argc + 1, sizeof *paths);
+    int code;
 
-    if (code == PRINT_GO && arguments.flags[3] && (arguments.flags[0] || arguments.flags[2])) {
-        cli_error("--apache", "cannot be combined with --json or --quiet");
-        code = CLI_USAGE;
+    if (paths == NULL) {
+        cli_error(command->name, "out of memory");
+        return CLI_USAGE;
     }
+    code = log_take(&parse, &view, paths);
     if (code == PRINT_GO) {
-        struct log_view view = {
-            .json = arguments.flags[0], .whole = arguments.flags[1], .quiet = arguments.flags[2]};
-
         code = CLI_OK;
-        for (uint32_t i = 0; i < arguments.count; i++) {
-            const char *path = arguments.paths[i];
-
-            code =
-                cli_worse(code, arguments.flags[3] ? log_copy_dump(path) : log_print(&view, path));
+        for (const char **path = paths; *path != NULL; path++) {
+            code = cli_worse(code, view.apache ? log_copy_dump(*path) : log_print(&view, *path));
         }
     }
-    free(arguments.paths);
+    free(paths);
     return code;
 }
 
 const struct cli_command cli_log = {
     .name = "log",
-    .usage = "log [--json] [--data] [--quiet] [--apache] FILE...",
+    .usage = "log [options] FILE...",
     .summary = "Prints transaction logs and verifies their checksums. It reads the logs of both\n"
                "Terrarium and Apache ZooKeeper.\n"
                "Exit code 1 means that a log is corrupt or ends with an incomplete write. Exit\n"
                "code 2 means that a file cannot be read or is not a transaction log.",
-    .example = "terrarium log data/version-2/log.100000001",
+    .example = "terrarium log data/version-2/log.100000001\n"
+               "terrarium log --path /locks --from \"2027-01-09 21:30\" data/version-2/log.*",
     CLI_OPTIONS(log_options),
     .run = log_main,
 };

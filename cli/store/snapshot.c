@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cli/cli.h"
 #include "cli/print.h"
+#include "cli/store/snapshot_load.h"
 #include "cli/store/snapshot_sizes.h"
 #include "command/json.h"
 #include "protocol/store/snapshot_reader.h"
@@ -362,6 +363,17 @@ static int load(struct snapshot_file *file, const char *path, struct mem *mem)
         return CLI_USAGE;
     }
     return load_tree(file, mem);
+}
+
+struct tree *snapshot_load_tree(const char *path, struct mem *mem)
+{
+    struct snapshot_file file;
+
+    if (load(&file, path, mem) != CLI_OK) {
+        tree_drop(file.tree);
+        return NULL;
+    }
+    return file.tree;
 }
 
 /* ---- the three reports ---- */

@@ -1,4 +1,4 @@
-<!-- The jars that a server of Apache ZooKeeper needs. The Makefile sets `release`. -->
+<!-- The jars that a server of Apache ZooKeeper needs. The Makefile sets `release`, and so does `servers=apache:VERSION`. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>terrarium</groupId>

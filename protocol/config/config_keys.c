@@ -76,7 +76,6 @@ static const struct config_idle config_idle[] = {
     {"jaasLoginRenew", IDLE_TICKET},
     {"jmx.log4j.disable", IDLE_JAVA},
     {"jmx.log4j.mbean", IDLE_JAVA},
-    {"jvm.pause.info-threshold.ms", IDLE_JAVA},
     {"jvm.pause.monitor", IDLE_JAVA},
     {"jvm.pause.sleep.time.ms", IDLE_JAVA},
     {"jvm.pause.warn-threshold.ms", IDLE_JAVA},

@@ -229,10 +229,13 @@ static void connections_close_session(struct connections *connections,
                                       const struct connections_applied *applied, struct fx *fx)
 {
     const struct txn_header *header = &applied->txn->header;
+    const bool has_expired_elsewhere = header->cxid == 0 && connections->role.tracker == NULL;
     struct connection *connection;
 
     fx_trace(fx, TRACE_SESSION_CLOSED, (uint64_t)header->client_id,
-             connections_count_deleted(applied->result), (uint64_t)header->zxid, wire_empty());
+             connections_count_deleted(applied->result), (uint64_t)header->zxid,
+             has_expired_elsewhere ? connections_find_host(connections, header->client_id)
+                                   : wire_empty());
     if (connections->role.tracker != NULL) {
         session_tracker_remove(connections->role.tracker, header->client_id);
     }

@@ -306,6 +306,9 @@ void connections_get_view(const struct connections *connections,
                           const struct connection *connection, struct connections_view *view);
 /* The session of a connection number; 0 when there is none. */
 int64_t connections_session_of(const struct connections *connections, uint32_t conn);
+/* The host from which a session is or last was connected to this server; empty if that is not
+ * known. Valid until the next change of a connection. */
+struct span connections_find_host(const struct connections *connections, int64_t session);
 /* NULL while nothing is served. */
 struct watch_table *connections_watches(const struct connections *connections);
 /* crst: reset the statistics of every connection. */

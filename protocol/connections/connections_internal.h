@@ -514,4 +514,8 @@ void connections_check_waiting(struct connections *connections, struct fx *fx);
 /* Once a step: continue the work that earlier steps have left. */
 void connections_take_turns(struct connections *connections, const struct input *in, struct fx *fx);
 
+/* ---- connections_departed.c ---- */
+/* The connection ends. Remember the host of its session, for connections_find_host. */
+void conn_note_departure(struct connections *connections, const struct connection *connection);
+
 #endif

@@ -171,6 +171,7 @@ static void conn_unlink(struct connections *connections, struct connection *conn
     if (connections_find_session(connections, connection->session.id) == connection) {
         (void)map_take(&connections->table.by_session, (uint64_t)connection->session.id);
     }
+    conn_note_departure(connections, connection);
     conn_work_forget(connections, connection);
     conn_queue_abandon(connections, connection);
     conn_held_clear(connections, connection);

@@ -589,6 +589,7 @@ static void server_step(void *self, const struct input *in, struct fx *fx)
         server_check_freeze(server, in);
         server->history.unhashed = fx->unchecked;
     }
+    server_explain_pause(server, fx, in->mono_us);
     if (server->gate.enabled) {
         server_gate_route(server, fx, in);
     } else {

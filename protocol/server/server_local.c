@@ -41,8 +41,7 @@ void server_expire_locals(struct server *server, struct fx *fx, const struct inp
     for (uint32_t i = 0;
          i < SERVER_EXPIRE_MAX && session_tracker_expire(&server->locals, in->mono_us, &session);
          i++) {
-        fx_trace(fx, TRACE_SESSION_EXPIRED, (uint64_t)session, 0, 0,
-                 reason_text(REASON_LOCAL_SESSION_TIMEOUT));
+        server_explain_expiry(server, fx, session, REASON_LOCAL_SESSION_TIMEOUT);
         metrics_count(&server->metrics, METRIC_SESSIONS_EXPIRED, 1);
         connections_end_local(server->connections, session, fx);
     }

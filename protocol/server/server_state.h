@@ -146,6 +146,7 @@ struct server {
                             * an election is needed */
     int64_t follows;       /* leader's id, -1 for none */
     uint64_t wake_us;      /* wake-up time requested by the last step */
+    uint64_t stepped_us;   /* the time of that step */
     uint64_t expire_at_us; /* no session expires earlier: this server was suspended for a while */
     int64_t expire_after_zxid; /* no more sessions expire until this zxid is applied; 0: none */
     struct map reports;        /* of IN_ASK that are answered in pieces, by their number */
@@ -235,6 +236,13 @@ void server_after_election(struct server *server, struct fx *fx, const struct in
 /* Check whether the role has started serving or is lost, and whether the log has settled or must be
  * reloaded. */
 void server_check_role(struct server *server, struct fx *fx, const struct input *in);
+
+/* -- server_explain.c -- */
+/* Emit TRACE_SESSION_EXPIRED, before the session is closed. */
+void server_explain_expiry(const struct server *server, struct fx *fx, int64_t session,
+                           enum reason why);
+/* Call this first in each step. It emits TRACE_PAUSED if the step comes much too late. */
+void server_explain_pause(struct server *server, struct fx *fx, uint64_t now_us);
 
 /* -- server_local.c: local sessions and read-only mode -- */
 /* Are there sessions that only this server knows? */

@@ -522,8 +522,7 @@ static void server_expire(struct server *server, struct fx *fx, const struct inp
          count++) {
         struct request request = request_close_session(session);
 
-        fx_trace(fx, TRACE_SESSION_EXPIRED, (uint64_t)session, 0, 0,
-                 reason_text(REASON_SESSION_TIMEOUT));
+        server_explain_expiry(server, fx, session, REASON_SESSION_TIMEOUT);
         metrics_count(&server->metrics, METRIC_SESSIONS_EXPIRED, 1);
         server_execute(server, fx, in, &request);
         if (prep_pending(server->prep) + count * SESSION_CHANGES > most) {

@@ -47,7 +47,7 @@ static int format_again(const char *path, struct span form, bool in_place, bool 
 
 static int format_file(const char *path, bool in_place, bool check)
 {
-    struct scenario *scenario = cli_scenario(path, false);
+    struct scenario *scenario = cli_scenario_as_written(path);
     struct mem_heap heap;
     struct bytes out;
     int result = CLI_OK;

@@ -73,6 +73,9 @@ struct cli_host {
     /* Returns the simulator module to embed in an HTML page, or an empty span if the module lacks
      * `guest`. NULL if the program has no module. */
     struct span (*module_for)(const struct guest *guest);
+    /* If the scenario names other files, read them, and append the text that is run in its place,
+     * with the same line numbers. Prints an error on failure. May be NULL. */
+    bool (*expand)(const struct scenario *scenario, struct bytes *out);
 };
 extern struct cli_host cli_host;
 

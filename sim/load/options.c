@@ -20,7 +20,7 @@ static const struct cli_option options[OPTIONS] = {
     {"program", 0, "NAME=COMMAND",
      "run an unmodified program (docs/simulate/programs.md): app=\"java -jar app.jar {hosts}\"\n"
      "for the clients with program=app, or servers=WHAT or s3=WHAT, where WHAT is\n"
-     "binary, binary:PATH, apache, apache:DIR or builtin; may be repeated"},
+     "binary, binary:PATH, apache, apache:VERSION, apache:DIR or builtin; may be repeated"},
     {"programs", 0, "FILE",
      "read such commands from a file, with their configuration files and steps\n"
      "(docs/simulate/your-servers.md); --program overrides its entries; may be repeated"},

@@ -152,7 +152,26 @@ void cli_scenario_supply(const char *name, struct span text)
     supplied.text = text;
 }
 
-struct scenario *cli_scenario(const char *typed, bool warnings)
+/* Replace the scenario if it names other files. `err` is the result of its parsing. */
+static bool expand(const char *path, struct scenario **scenario, enum err *err)
+{
+    struct mem_heap heap;
+    struct bytes text;
+    bool good;
+
+    mem_heap_init(&heap, UINT64_MAX);
+    bytes_init(&text, &heap.mem);
+    good = cli_host.expand(*scenario, &text) && !text.failed;
+    if (good && text.len > 0) {
+        scenario_drop(*scenario);
+        *scenario = NULL;
+        *err = parse_as_meant(path, bytes_span(&text), scenario);
+    }
+    bytes_drop(&text);
+    return good;
+}
+
+static struct scenario *load(const char *typed, bool warnings, bool expands)
 {
     char path[PATH_MAX];
     struct scenario *scenario = NULL;
@@ -174,6 +193,10 @@ struct scenario *cli_scenario(const char *typed, bool warnings)
     err =
         parse_as_meant(path, is_supplied ? supplied.text : span_make(text.at, text.len), &scenario);
     free(text.at);
+    if (scenario != NULL && expands && !expand(path, &scenario, &err)) {
+        scenario_drop(scenario);
+        return NULL;
+    }
     if (scenario == NULL) {
         cli_error(path, err_text(err));
         return NULL;
@@ -197,6 +220,16 @@ struct scenario *cli_scenario(const char *typed, bool warnings)
     }
     scenario->finding = fields_read_finding(scenario);
     return scenario;
+}
+
+struct scenario *cli_scenario(const char *typed, bool warnings)
+{
+    return load(typed, warnings, cli_host.expand != NULL);
+}
+
+struct scenario *cli_scenario_as_written(const char *typed)
+{
+    return load(typed, false, false);
 }
 
 struct scenario *cli_base_scenario(const char *typed)

@@ -7,6 +7,8 @@
 /* Parse a scenario, given by its path or by the short name of a bundled one (sim/load/shipped.h),
  * and print its problems. Returns NULL, after printing an error, if it cannot be run. */
 struct scenario *cli_scenario(const char *typed, bool warnings);
+/* The same without the files that it names, and without warnings. It cannot be run. */
+struct scenario *cli_scenario_as_written(const char *typed);
 /* The same for the lines of every random world. They may use the names that a world defines. */
 struct scenario *cli_base_scenario(const char *typed);
 /* From now on, the scenario with this name has this text, and needs no file. Both are lent. */

@@ -46,7 +46,7 @@ struct scn_token {
 enum scn_name_kind {
     SCN_NAME_LOST,   /* used, but not defined by any line: lines that use it do nothing */
     SCN_NAME_SERVER, /* index: which server of the guest */
-    SCN_NAME_CLIENT, /* index: which client line */
+    SCN_NAME_CLIENT, /* index: which client */
     SCN_NAME_BOUND,  /* a process, by `as NAME` */
     SCN_NAME_OP,     /* an operation, by `as NAME` */
     SCN_NAME_TWIN,   /* index: which `twin` line */
@@ -327,6 +327,9 @@ struct scenario {
     struct scn_problem problems[SCN_PROBLEMS_MAX];
     uint32_t problem_count, error_count;
 };
+
+/* The `client` line that defines scenario->names[name], or NULL. One line may define many. */
+const struct scn_line *scn_client_line(const struct scenario *scenario, uint32_t name);
 
 /* Parse `text`. Unless a `cluster` line names a guest, the first guest that understands the whole
  * file is used. Always sets *scenario unless memory ran out; it can be run only if error_count is

@@ -606,8 +606,8 @@ static void put_set_up(struct explain *explain, const struct scn_line *line)
         put_params(explain, line, scn_cluster_params, SCN_CLUSTER_PARAMS);
         return;
     case SCN_CLIENT:
-        put(explain, "a client ");
-        put_span(explain, scenario->names[line->name].text);
+        put(explain, span_contains(line->tokens[1].text, "..") ? "the clients " : "a client ");
+        put_span(explain, line->tokens[1].text);
         put_params(explain, line, guest->client_options, guest->client_option_count);
         put_params(explain, line, scn_client_params, SCN_CLIENT_PARAMS);
         return;

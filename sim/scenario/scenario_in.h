@@ -128,6 +128,11 @@ bool scn_is_within_limits(const struct guest_param *param, const struct scn_arg 
 bool scn_put_limits(const struct guest_param *param, struct text *what);
 /* Name the clients that a set-up line adds, after the `clients` of `client` lines. */
 void scn_add_clients(struct scn_parse *parse, uint32_t clients);
+/* ---- the names of a `client` line, such as c1 or c1..c50: scenario_clients.c ---- */
+/* Name the clients of parse->line, and count them. Mistakes are left to scn_parse_line_clients. */
+void scn_add_line_clients(struct scn_parse *parse, uint32_t *clients);
+/* Skip the names at the cursor. The first one becomes the name of the line. */
+bool scn_parse_line_clients(struct scn_parse *parse);
 /* ---- `twin` and `round` lines: scenario_twin.c ---- */
 /* Name the twins, after the clients. */
 void scn_add_twins(struct scn_parse *parse);

@@ -50,7 +50,6 @@ static bool parse_client(struct scn_parse *parse)
         .second_count = guest->client_option_count,
         .usage = "client NAME",
     };
-    const struct scn_token *token = scn_peek(parse);
 
     if (guest->add_client == NULL) {
         return scn_wrong(
@@ -58,24 +57,9 @@ static bool parse_client(struct scn_parse *parse)
             "`client` lines are not allowed, because there are no clients in the protocol ",
             span_text(guest->name));
     }
-    if (token == NULL || token->kind != SCN_WORD || !scn_name_shape(token->text)) {
-        return scn_expected(parse, "a name that begins with a capital letter or ends in a digit",
-                            NULL);
+    if (!scn_parse_line_clients(parse)) {
+        return false;
     }
-    parse->line->name = scn_name_find(parse->scenario, token->text);
-    if (parse->line->name == SCN_NONE) {
-        return scn_expected(parse, "at most 1024 names in a file", NULL);
-    }
-    if (parse->scenario->names[parse->line->name].line != parse->line->number) {
-        return scn_expected(parse, "a name that is not already in use", NULL);
-    }
-    if (parse->scenario->server_count + parse->scenario->names[parse->line->name].index ==
-        GUEST_PROCESS_MAX) {
-        return scn_wrong(parse, token->column,
-                         "a run has at most 256 servers and clients together, and has no room for ",
-                         token->text);
-    }
-    parse->at++;
     if (args == NULL || common == NULL || !scn_parse_params(parse, &params, common, args)) {
         return false;
     }

@@ -195,10 +195,7 @@ static void collect_names(struct scn_parse *parse)
             continue;
         }
         if (!line->indented && span_is(line->tokens[0].text, "client")) {
-            if (line->token_count > 1 && scn_name_shape(line->tokens[1].text)) {
-                scn_name_add(parse, line->tokens[1].text, SCN_NAME_CLIENT, clients);
-                clients++;
-            }
+            scn_add_line_clients(parse, &clients);
         } else {
             collect_as(parse, line);
         }

@@ -295,8 +295,26 @@ static uint32_t column_of(const struct scn_line *line, struct span word)
     return 1;
 }
 
+/* The znodes of `history tree=FILE` are not known here. */
+static bool has_given_tree(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+
+        for (uint32_t t = 0; line->kind == SCN_SETUP && t < line->token_count; t++) {
+            if (span_is(line->tokens[t].key, "tree")) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void warn_unnamed(struct scn_parse *parse, struct span name)
 {
+    if (has_given_tree(parse->scenario)) {
+        return;
+    }
     if (has_application(parse->scenario)) {
         parse->line->unnamed = name;
     } else if (!parse->line->waived) {

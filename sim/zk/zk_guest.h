@@ -45,6 +45,7 @@ enum zk_option {
     ZK_OPTION_USERS,
     ZK_OPTION_QUORUM_LOGIN,
     ZK_OPTION_JAAS,
+    ZK_OPTION_SETTINGS,
     ZK_OPTIONS
 };
 enum zk_client_option {

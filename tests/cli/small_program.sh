@@ -24,14 +24,14 @@ same() { # PROGRAM WORD...: the output and the exit code are those of build/terr
 # --- alone ---
 nm -D "$small" >imports || fail 'nm cannot read the program'
 ! grep -E ' (ptrace|mount|unshare|setns)(@|$)' imports || complain 'the server contains code of the tracer'
-"$build/terrarium" --help | sed -n 's/^  \([a-z][a-z-]*\)  .*/\1/p' | grep -vx test-server >commands
+"$build/terrarium" --help | sed -n 's/^  \([a-z][a-z-]*\)  .*/\1/p' | grep -vx -e test-server -e incident >commands
 [ "$(wc -l <commands)" -ge 11 ] || complain "--help names only: $(cat commands)"
 while read -r command; do
     same "$small" "$command" --help
     same "$small" help "$command"
 done <commands
 same "$small" --version
-for words in sim 'sim run x.scn' 'help sim fuzz' test-server 'help test-server'; do
+for words in sim 'sim run x.scn' 'help sim fuzz' test-server 'help test-server' 'incident logs'; do
     # shellcheck disable=SC2086
     expect_output 2 'needs the simulator.*install the package terrarium' "$small" $words
 done

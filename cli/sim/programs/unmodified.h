@@ -6,6 +6,8 @@
 #include "sim/programs/first_start.h"
 #include "sim/programs/hosts.h"
 
+#include <limits.h>
+
 #define UNMODIFIED_MAX       80u /* commands */
 #define UNMODIFIED_PARTS_MAX 800u
 
@@ -61,6 +63,12 @@ bool unmodified_parse(const struct unmodified_source *source, const char *bindin
                       struct program_command *command);
 bool unmodified_parse_part(const struct unmodified_source *source, const char *binding,
                            struct program_part *part);
+
+/* ---- unmodified_apache.c ---- */
+/* Is it the number of a release, such as 3.5.7, and not the name of a folder? */
+bool unmodified_is_release(const char *word);
+/* Find the folder with its jars, and download them if it is missing. Prints an error on failure. */
+bool unmodified_fetch_apache(const char *place, const char *release, char folder[PATH_MAX]);
 
 /* ---- unmodified_secrets.c ---- */
 /* Declare the files in this absolute folder as secrets. `entries` is the rest of the programs file.

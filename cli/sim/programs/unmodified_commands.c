@@ -22,7 +22,7 @@
 #define COMMAND_BYTES 4000u
 #define TEXT_BYTES    100000u /* Linux allows 128 KiB in one argument */
 #define NAME_LETTERS  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
-#define SERVERS       "binary, binary:PATH, apache, apache:DIR or builtin"
+#define SERVERS       "binary, binary:PATH, apache, apache:VERSION, apache:DIR or builtin"
 
 /* The storage of one command. */
 struct command_room {
@@ -196,6 +196,7 @@ static bool use_apache(struct command_room *buffer, const char *folder)
 static bool parse_server(struct command_room *buffer, char **words, struct program_command *command)
 {
     char *path = strchr(words[0], ':');
+    char release[PATH_MAX];
 
     if (path != NULL) {
         *path++ = 0;
@@ -211,6 +212,12 @@ static bool parse_server(struct command_room *buffer, char **words, struct progr
     }
     if (words[1] != NULL) {
         return refuse(buffer, "a server takes no arguments; put quotes around a path with blanks");
+    }
+    if (command->kind == PROGRAM_APACHE && path != NULL && unmodified_is_release(path)) {
+        if (!unmodified_fetch_apache(buffer->place, path, release)) {
+            return false;
+        }
+        path = release;
     }
     command->before_39 = command->kind == PROGRAM_APACHE &&
                          has_jar(path == NULL ? "/usr/share/java" : path, "-3.[4-8].*");

@@ -79,11 +79,10 @@ int64_t run_supervisor_us(const struct run *run, uint32_t process)
     if (!run->processes[process].client) {
         return arg->given ? arg->number : -1;
     }
-    for (uint32_t i = 0; i < scenario->line_count; i++) {
-        const struct scn_line *line = &scenario->lines[i];
+    for (uint32_t i = 0; i < scenario->name_count; i++) {
+        const struct scn_line *line = scn_client_line(scenario, i);
 
-        if (line->kind == SCN_CLIENT &&
-            run->client_process[scenario->names[line->name].index] == process) {
+        if (line != NULL && run->client_process[scenario->names[i].index] == process) {
             arg = &line->args[scenario->guest->client_option_count + SCN_CLIENT_SUPERVISOR];
             return arg->given ? arg->number : -1;
         }

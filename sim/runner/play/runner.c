@@ -153,10 +153,10 @@ static void start_all(struct run *run)
         }
     }
     run_twins_start(run);
-    for (uint32_t i = 0; i < scenario->line_count; i++) {
-        const struct scn_line *line = &scenario->lines[i];
+    for (uint32_t i = 0; i < scenario->name_count; i++) {
+        const struct scn_line *line = scn_client_line(scenario, i);
 
-        if (line->kind == SCN_CLIENT) {
+        if (line != NULL) {
             uint64_t due =
                 (uint64_t)line->args[scenario->guest->client_option_count + SCN_CLIENT_START]
                     .number;

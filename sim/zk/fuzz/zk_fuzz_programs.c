@@ -119,8 +119,10 @@ static void read_base(struct base *base)
         base->has_holder |=
             line->condition.words.len > 0 && line->condition.kind == SCN_IF_GUEST &&
             strcmp(scenario->guest->conditions[line->condition.index].name, "exclusive") == 0;
-        if (line->kind == SCN_CLIENT) {
-            base->names[base->clients++] = scenario->names[line->name].text;
+    }
+    for (uint32_t i = 0; scenario != NULL && i < scenario->name_count; i++) {
+        if (scn_client_line(scenario, i) != NULL) {
+            base->names[base->clients++] = scenario->names[i].text;
         }
     }
 }

@@ -5,11 +5,15 @@
  * the node /h<e>-<c> with the data "e:c" in every history, so equal prefixes have equal bytes. A
  * history is a list of epochs with their last counters, "1:8,2:3": eight transactions of epoch 1,
  * then three of epoch 2. All servers must agree on where epoch 2 branches off from epoch 1; a line
- * that differs is refused, since an epoch has one leader, which began with one history. */
+ * that differs is refused, since an epoch has one leader, which began with one history.
+ *
+ * With tree=, the first transactions create the znodes of that tree instead. So the checks know
+ * their origin, as for any other znode. */
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "base/strings.h"
 #include "protocol/store/store_log.h"
+#include "sim/zk/language/zk_given_trees.h"
 #include "sim/zk/zk_guest.h"
 #include "sim/zk/zk_tables.h"
 #include "tree/digest.h"
@@ -27,6 +31,7 @@ enum history_param {
     HISTORY_SNAPSHOT,
     HISTORY_BASE,
     HISTORY_WRONG,
+    HISTORY_TREE,
     HISTORY_PARAMS
 };
 static const struct guest_param history_params[] = {
@@ -61,6 +66,10 @@ static const struct guest_param history_params[] = {
                        .kind = GUEST_WORD,
                        .flags = GUEST_KEYED,
                        .help = "EPOCH:COUNTER of a transaction that has a wrong digest"},
+    [HISTORY_TREE] = {.name = "tree",
+                      .kind = GUEST_TEXT,
+                      .flags = GUEST_KEYED,
+                      .help = "a snapshot file, whose persistent znodes the disk has"},
 };
 static_assert(sizeof(history_params) / sizeof(history_params[0]) == HISTORY_PARAMS, "");
 
@@ -69,16 +78,19 @@ struct past {
     struct zk_run *zk;
     struct tree *tree;
     struct tree_result result;
-    struct bytes log;      /* file */
-    struct bytes image;    /* of the snapshot */
-    struct bytes txn;      /* one transaction */
-    int64_t log_first;     /* zxid of its first record; 0: none yet */
-    int64_t last;          /* last zxid written */
-    int64_t base;          /* zxid of the empty tree at the beginning; usually 0 */
-    int64_t wrong;         /* zxid with a wrong digest; 0: none */
-    int64_t snapshot;      /* zxid of the requested snapshot */
-    int64_t snapshot_done; /* zxid of the written snapshot; -1: not yet */
-    int64_t count;         /* transactions so far, which gives their time */
+    struct bytes log;         /* file */
+    struct bytes image;       /* of the snapshot */
+    struct bytes txn;         /* one transaction */
+    int64_t log_first;        /* zxid of its first record; 0: none yet */
+    int64_t last;             /* last zxid written */
+    int64_t base;             /* zxid of the empty tree at the beginning; usually 0 */
+    int64_t wrong;            /* zxid with a wrong digest; 0: none */
+    int64_t snapshot;         /* zxid of the requested snapshot */
+    int64_t snapshot_done;    /* zxid of the written snapshot; -1: not yet */
+    int64_t count;            /* transactions so far, which gives their time */
+    const struct tree *given; /* of tree=, or NULL */
+    const struct node *next;  /* its znode that the next transaction creates; NULL: none */
+    struct bytes path;        /* of that znode */
 };
 
 /* ---- parts of the parameters ---- */
@@ -173,6 +185,24 @@ static void txn_fill(const struct past *past, struct txn *txn, struct text *path
     };
 }
 
+/* Let the transaction create the next znode of the given tree. */
+static void txn_take_given(struct past *past, struct txn *txn)
+{
+    const struct node *node = past->next;
+    struct span parent;
+
+    bytes_clear(&past->path);
+    node_path(node, true, &past->path);
+    if (past->path.failed) {
+        return;
+    }
+    parent = span_make(past->path.at, past->path.len - node_name(node).len - 1);
+    txn->create.path = bytes_span(&past->path);
+    txn->create.data = (struct txn_data){.span = node_data(node), .is_null = node_data_null(node)};
+    txn->create.parent_cversion = node_cversion(tree_find(past->tree, parent)) + 1;
+    past->next = zk_given_next(past->given, node);
+}
+
 /* Add the transaction to the ledger. Returns false if the ledger has a different one at that
  * zxid. */
 static bool txn_register(struct past *past, const struct txn *txn)
@@ -209,7 +239,10 @@ static enum err write_txn(struct past *past, int64_t zxid)
     text_init(&data, data_room, sizeof(data_room));
     past->count++;
     txn_fill(past, &txn, &path, &data, zxid);
-    err = tree_apply(past->tree, &txn, &past->result);
+    if (past->next != NULL) {
+        txn_take_given(past, &txn);
+    }
+    err = past->path.failed ? ERR_MEMORY : tree_apply(past->tree, &txn, &past->result);
     if (err != ERR_OK) {
         return err;
     }
@@ -270,6 +303,9 @@ static enum err write_txns(struct past *past, const struct guest_value *values)
     enum err err = ERR_OK;
     int64_t zxid = 0;
 
+    if (past->given != NULL) {
+        return write_epoch(past, past->snapshot + values[HISTORY_TAIL].number);
+    }
     while (err == ERR_OK && rest.len > 0) {
         if (!take_zxid(&rest, epoch, &zxid) ||
             (rest.len > 0 && (!take_char(&rest, ',') || rest.len == 0))) {
@@ -338,6 +374,28 @@ static enum err put_disk(struct past *past, uint32_t process, const struct guest
     return err;
 }
 
+/* The snapshot follows the transactions that create the tree. */
+static enum err begin_given(struct past *past, const struct guest_value *values)
+{
+    uint32_t count = 0;
+
+    if (!span_is(values[HISTORY_ZXID].text, "0") || values[HISTORY_SNAPSHOT].given ||
+        values[HISTORY_BASE].given) {
+        return ERR_FORMAT;
+    }
+    past->given = zk_given_tree(values[HISTORY_TREE].text);
+    if (past->given == NULL) {
+        return ERR_MISSING;
+    }
+    past->next = zk_given_next(past->given, NULL);
+    for (const struct node *node = past->next; node != NULL;
+         node = zk_given_next(past->given, node)) {
+        count++;
+    }
+    past->snapshot = zxid_make(1, MAX(count, 1u));
+    return ERR_OK;
+}
+
 static enum err write_disk(struct zk_run *zk, uint32_t process, const struct guest_value *values)
 {
     struct mem *mem = zk->run->mem;
@@ -377,7 +435,11 @@ static enum err write_disk(struct zk_run *zk, uint32_t process, const struct gue
     bytes_init(&past.log, mem);
     bytes_init(&past.image, mem);
     bytes_init(&past.txn, mem);
-    if (past.snapshot == past.base) {
+    bytes_init(&past.path, mem);
+    if (values[HISTORY_TREE].given) {
+        err = begin_given(&past, values);
+    }
+    if (err == ERR_OK && past.snapshot == past.base) {
         err = write_snapshot(&past);
     }
     if (err == ERR_OK) {
@@ -386,6 +448,7 @@ static enum err write_disk(struct zk_run *zk, uint32_t process, const struct gue
     if (err == ERR_OK) {
         err = past.snapshot_done < 0 ? ERR_MISSING : put_disk(&past, process, values);
     }
+    bytes_drop(&past.path);
     tree_result_drop(&past.result);
     tree_drop(past.tree);
     return err;
@@ -407,7 +470,7 @@ const struct guest_verb zk_setups[] = {
     {"history", GUEST_ON_NONE, false, false, history_params, HISTORY_PARAMS,
      "the disk of {WHO} has a log up to zxid {zxid} and {tail} more proposals[, with currentEpoch "
      "{epoch}][, with acceptedEpoch {accepted}][, with a snapshot at {snapshot}][, starting from "
-     "an empty tree at {base}][, with a wrong digest at {wrong}]",
+     "an empty tree at {base}][, with a wrong digest at {wrong}][, after the znodes of {tree}]",
      run_history},
 };
 static_assert(sizeof(zk_setups) / sizeof(zk_setups[0]) == ZK_SETUPS, "zk_tables.h knows how many");

@@ -92,6 +92,10 @@ static const struct guest_param options[] = {
                         .flags = GUEST_KEYED,
                         .help =
                             "text of a JAAS file, for what users= and quorum-login= cannot say"},
+    [ZK_OPTION_SETTINGS] = {.name = "settings",
+                            .kind = GUEST_TEXT,
+                            .flags = GUEST_KEYED,
+                            .help = "a zoo.cfg that gives the size, the timeouts and the limits"},
 };
 static_assert(ARRAY_COUNT(options) == ZK_OPTIONS, "every option is named");
 
@@ -319,6 +323,10 @@ static enum err build(struct guest_run *run, struct text *why)
             why,
             "voters= must be at least 1, and voters, observers and joiners together at most 64");
         return ERR_RANGE;
+    }
+    if (run->options[ZK_OPTION_SETTINGS].given) { /* the command line replaces this option */
+        text_str(why, "settings= reads a file, which only the `terrarium sim` commands can do");
+        return ERR_FORMAT;
     }
     zk->run = run;
     zk->server_count = (uint32_t)(voters + observers + joiners);
