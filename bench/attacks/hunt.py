@@ -48,8 +48,8 @@ class Hunter:
         return self.run(scenario)[1], self.run(with_repair(scenario, self.attack.bug), "--no-strict")[1]
 
     def fuzz_command(self, profile: str, bug: str, seeds: range) -> list[str]:
-        return [str(self.simulator), "sim", "fuzz", "--guest", self.guest, "--profile", profile, "--with", f"bug={bug}",
-                "--seeds", f"{seeds[0]}..{seeds[-1]}"]
+        return [str(self.simulator), "sim", "fuzz", "--guest", self.guest, "--profile", profile,
+                "--with", f"bug={bug} {self.attack.options}".strip(), "--seeds", f"{seeds[0]}..{seeds[-1]}"]
 
     def fuzz(self, command: list[str], limit: float) -> tuple[list[World], float, int | None]:
         """Returns the worlds, the CPU seconds, and the exit code unless the limit ended the command."""

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Builds the guest malachite-planted on a patched copy of the library, and prints its path.
 
-The copy has a fix for the known bug of version 0.5.0, so that it is clean with bug=none. The option `bug` of the
-`cluster` line enables one deliberate bug. The copy is made in cargo's target directory.
+The copy has fixes for the known bugs of version 0.5.0, so that it is clean with bug=none. The option `bug` of the
+`cluster` line brings one of them back, or enables a deliberate bug. The copy is made in cargo's target directory.
 """
 
 import json
@@ -18,11 +18,17 @@ PREFIX = "informalsystems-malachitebft-core-"
 # In the replacement, OLD is the text, and BUG is true while the bug is enabled.
 Patch = tuple[str, str, str, str]
 
-# A polka certificate supports only a proposal for the same value. Later releases of Malachite check this too.
-FIX: list[Patch] = [
-    ("driver", "mux.rs", f"cert.round == proposal.{name}()", "OLD && cert.value_id == proposal.value().id()")
-    for name in ("round", "pol_round")
-]
+# Later releases of Malachite have both fixes.
+FIXES: dict[str, list[Patch]] = {
+    # A polka certificate supports only a proposal for the same value.
+    "polka-unmatched": [
+        ("driver", "mux.rs", f"cert.round == proposal.{name}()", "OLD && (BUG || cert.value_id == proposal.value().id())")
+        for name in ("round", "pol_round")],
+    # The same two votes are evidence only once.
+    "evidence-repeated": [
+        ("votekeeper", "evidence.rs", "evidence.push((existing, vote));",
+         "if BUG || !evidence.iter().any(|pair| pair.0 == existing && pair.1 == vote) { OLD }")],
+}
 
 BUGS: dict[str, Patch] = {
     "majority-quorum": (
@@ -52,7 +58,7 @@ pub mod planted {
         SELECTED.load(Relaxed) == index
     }
 }
-""".replace("NAMES", json.dumps(list(BUGS)))
+""".replace("NAMES", json.dumps([*BUGS, *FIXES]))
 
 
 def cargo(directory: Path, *words: str) -> str:
@@ -76,11 +82,10 @@ def substitute(files: dict[str, str], name: str, old: str, new: str) -> None:
 
 def patch_library(files: dict[str, str]) -> None:
     files["types/src/lib.rs"] += SWITCH
-    for crate, name, old, new in FIX:
-        substitute(files, f"{crate}/src/{name}", old, new)
-    for index, (crate, name, old, new) in enumerate(BUGS.values()):
-        root = "crate" if crate == "types" else "malachitebft_core_types"
-        substitute(files, f"{crate}/src/{name}", old, new.replace("BUG", f"{root}::planted::enabled({index})"))
+    for index, patches in enumerate([*([patch] for patch in BUGS.values()), *FIXES.values()]):
+        for crate, name, old, new in patches:
+            root = "crate" if crate == "types" else "malachitebft_core_types"
+            substitute(files, f"{crate}/src/{name}", old, new.replace("BUG", f"{root}::planted::enabled({index})"))
 
 
 def main() -> None:
@@ -95,7 +100,7 @@ def main() -> None:
     sdk = json.dumps(str(sources["terrarium-sim"]), ensure_ascii=False)
     substitute(files, "guest/Cargo.toml", '"../../sdk/rust"', sdk)
     files["guest/Cargo.toml"] += "\n[workspace]\n\n[patch.crates-io]\n"
-    for crate in ("types", "state-machine", "driver"):
+    for crate in ("types", "state-machine", "votekeeper", "driver"):
         files.update(read_package(sources[PREFIX + crate], crate))
         files["guest/Cargo.toml"] += f'{PREFIX}{crate} = {{ path = "../{crate}" }}\n'
         files[f"{crate}/Cargo.toml"] += '\n[lints.rust.warnings]\nlevel = "allow"\n'

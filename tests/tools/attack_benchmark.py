@@ -15,6 +15,9 @@ import hunt  # noqa: E402
 import records  # noqa: E402
 
 PUBLISHED = [attack for attack in guests.all_attacks() if attack.half in guests.HALVES]
+# Each lot leaves out the attack that had already been studied.
+LOTS = [["fab", "hbft", "ibft", "neo-dbft", "pbft-reads", "tendermint", "zyzzyva"],
+        ["celo", "charon", "malachite-evidence", "monad", "raijin", "relab-hotstuff", "vega"]]
 
 
 def hunter(name):
@@ -24,15 +27,17 @@ def hunter(name):
 
 class Attacks(unittest.TestCase):
     def test_each_written_attack_fails_with_the_flaw_and_holds_with_the_repair(self):
-        done = subprocess.run([ROOT / "bench/attacks/run", "--written", "--half", "both"],
+        names = [attack.name for attack in PUBLISHED if attack.name not in guests.LIBRARY_BUGS]  # see guests.malachite
+        done = subprocess.run([ROOT / "bench/attacks/run", "--written", "--half", "both", "--only", *names],
                               capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertEqual(done.stdout.count("fails-as-it-must"), 8)
+        self.assertEqual(done.stdout.count("fails-as-it-must"), 14)
 
     def test_the_halves_follow_the_lot(self):
-        names = sorted((attack.name for attack in PUBLISHED if attack.name != "fast-hotstuff"),
-                       key=lambda name: hashlib.sha256(name.encode()).digest())
-        self.assertEqual({attack.name for attack in PUBLISHED if attack.half == "held-out"}, set(names[3:]))
+        held_out = set()
+        for lot in LOTS:
+            held_out.update(sorted(lot, key=lambda name: hashlib.sha256(name.encode()).digest())[3:])
+        self.assertEqual({attack.name for attack in PUBLISHED if attack.half == "held-out"}, held_out)
 
 
 class Runner(unittest.TestCase):

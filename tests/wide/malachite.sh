@@ -30,6 +30,9 @@ for file in scenarios/planted/*.scn; do
     unchanged run --no-strict --quiet "$work/fixed.scn"
 done
 
+echo '== the attacks of the benchmark fail, and hold with their fixes'
+../../bench/attacks/run --simulator "$program" --written --half both --only malachite-polka malachite-evidence
+
 echo '== the check locking detects a precommit without a polka, and a prevote against a lock'
 for pair in majority_quorum:precommitted lock_forgotten:prevoted; do
     sed -e 's/ locking=off//' -e 's/fail agreement/fail locking/' "scenarios/planted/${pair%:*}.scn" >"$work/early.scn"

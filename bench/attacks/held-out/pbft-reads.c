@@ -93,7 +93,7 @@ static void client_step(void *self, const struct input *in, struct fx *fx)
     uint32_t count = 0;
 
     if (in->kind != IN_POST || client->completed || !wire_read(in->post.span, &message) ||
-        says->type != REPLY || says->value == 0 || !wire_verify(&message)) {
+        says->type != REPLY || says->value == 0 || !wire_verify(&message, false)) {
         return;
     }
     client->results[message.claim.from] = says->value;

@@ -1,7 +1,5 @@
 #include "bench/attacks/replica/choice.h"
 
-_Static_assert(FAULTY == 1 && QUORUM == 3, "the popular vote is a pair among three reports");
-
 struct certificate choice_highest(const struct message *proposal)
 {
     struct certificate highest = {0};
@@ -68,11 +66,19 @@ void choice_vote(struct replica *replica, choice_rule *rule, uint32_t to)
     const struct message *proposal = replica_open_proposal(replica);
     uint32_t required;
 
-    if (proposal == NULL || (proposal->claim.says.view > 0 && proposal->report_count < QUORUM)) {
+    if (proposal == NULL || (proposal->claim.says.view > 0 && proposal->report_count == 0)) {
         return;
     }
     required = rule(proposal);
     if (required == 0 || required == proposal->claim.says.value) {
         replica_vote(replica, proposal->claim.says.value, to);
     }
+}
+
+void choice_three_phases(struct replica *replica, uint32_t commit)
+{
+    choice_propose(replica, choice_by_certificate);
+    choice_vote(replica, choice_by_certificate, TO_ALL);
+    replica_commit_if_prepared(replica, commit);
+    replica_decide_if(replica, commit, replica_quorum(replica));
 }

@@ -67,12 +67,10 @@ void describe_words(struct guest_run *run, const struct sim_event *event, struct
 /* ---- the cluster ---- */
 
 enum {
-    OPTION_NODES,
     OPTION_TIMEOUT,
     OPTION_BUG,
 };
 const struct guest_param describe_options[] = {
-    [OPTION_NODES] = {"nodes", GUEST_NUMBER, GUEST_KEYED, NULL, "4", "number of replicas; only 4"},
     [OPTION_TIMEOUT] = {"timeout", GUEST_TIME, GUEST_KEYED, NULL, "100ms",
                         "how long a view lasts before a replica wishes for the next one"},
     [OPTION_BUG] = {"bug", GUEST_CHOICE, GUEST_KEYED | GUEST_PLANTED, "none|published", "none",
@@ -89,14 +87,19 @@ bool describe_server_name(const struct guest_value *options, uint32_t index, cha
     return index < REPLICAS;
 }
 
+bool describe_is_flawed(const struct guest_run *run)
+{
+    return run->options[OPTION_BUG].number != 0;
+}
+
 enum err describe_build(struct guest_run *run, struct text *why)
 {
-    struct replica_config config = {.flawed = (uint32_t)run->options[OPTION_BUG].number,
+    struct replica_config config = {.flawed = describe_is_flawed(run),
                                     .timeout_us = (uint64_t)run->options[OPTION_TIMEOUT].number};
     char name[32];
 
-    if (run->options[OPTION_NODES].number != REPLICAS || config.timeout_us < TIMEOUT_MIN_US) {
-        text_str(why, "nodes must be 4, and timeout at least 10ms");
+    if (config.timeout_us < TIMEOUT_MIN_US) {
+        text_str(why, "timeout must be at least 10ms");
         return ERR_RANGE;
     }
     sim_set_codec(run->sim, 0, &codec);
@@ -109,8 +112,7 @@ enum err describe_build(struct guest_run *run, struct text *why)
 uint32_t describe_tolerates(const struct guest_value *options, uint32_t servers)
 {
     (void)options;
-    (void)servers;
-    return FAULTY;
+    return (servers - 1) / 3;
 }
 
 /* ---- checks ---- */

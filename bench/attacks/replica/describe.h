@@ -25,7 +25,7 @@ struct observed {
     uint32_t height, view;           /* the latest that an honest replica has entered */
 };
 
-extern const struct guest_param describe_options[3];
+extern const struct guest_param describe_options[2];
 extern const struct guest_role describe_roles[1];
 extern const struct guest_verb describe_verbs[1];
 extern const struct guest_condition describe_conditions[1];
@@ -37,6 +37,7 @@ extern const char *const describe_liveness[];
 extern const struct guest attack_guest;
 
 bool describe_server_name(const struct guest_value *options, uint32_t index, char name[32]);
+bool describe_is_flawed(const struct guest_run *run);
 enum err describe_build(struct guest_run *run, struct text *why);
 void describe_trace(struct guest_run *run, const struct sim_event *event);
 void describe_words(struct guest_run *run, const struct sim_event *event, struct text *text);

@@ -6,9 +6,38 @@
 #define VALUE_MAX          9999u
 #define VIEWS_PER_INCREASE 8u
 
+const struct validators *replica_validators(bool flawed, uint32_t height)
+{
+    static const struct validators four = {
+        .count = 4, .power = {1, 1, 1, 1}, .quorum = QUORUM, .some_honest = 2};
+
+    return protocol.validators == NULL ? &four : protocol.validators(flawed, height);
+}
+
+uint32_t replica_power(const struct validators *validators, uint32_t replicas)
+{
+    uint32_t power = 0;
+
+    for (uint32_t i = 0; i < validators->count; i++) {
+        power += (replicas & 1u << i) != 0 ? validators->power[i] : 0;
+    }
+    return power;
+}
+
+static const struct validators *current_validators(const struct replica *replica)
+{
+    return replica_validators(replica->config.flawed, replica->state.at.height);
+}
+
+uint32_t replica_quorum(const struct replica *replica)
+{
+    return current_validators(replica)->quorum;
+}
+
 uint32_t replica_leader(uint32_t height, uint32_t view)
 {
-    return (view + (protocol.heights == MANY_SLOTS ? height - FIRST_HEIGHT : 0)) % REPLICAS;
+    return (view + (protocol.heights == MANY_SLOTS ? height - FIRST_HEIGHT : 0)) %
+           replica_validators(false, height)->count;
 }
 
 static uint32_t current_leader(const struct replica *replica)
@@ -85,22 +114,26 @@ const struct message *replica_received(const struct replica *replica, uint32_t t
 bool replica_collect(const struct replica *replica, uint32_t type, uint32_t view, uint32_t needed,
                      struct certificate *certificate)
 {
-    for (uint32_t first = 0; first + needed <= REPLICAS; first++) {
+    const struct validators *validators = current_validators(replica);
+
+    for (uint32_t first = 0; replica_power(validators, ~0u << first) >= needed; first++) {
         const struct message *model = replica_received(replica, type, view, first);
+        uint32_t power = 0;
 
         if (model == NULL) {
             continue;
         }
         *certificate = (struct certificate){.says = model->claim.says};
-        for (uint32_t from = first; from < REPLICAS; from++) {
+        for (uint32_t from = first; from < validators->count; from++) {
             const struct message *vote = replica_received(replica, type, view, from);
 
             if (vote != NULL &&
                 memcmp(&vote->claim.says, &certificate->says, sizeof(certificate->says)) == 0) {
                 certificate->signers[certificate->count] = from;
                 certificate->signatures[certificate->count++] = vote->claim.signature;
+                power += validators->power[from];
             }
-            if (certificate->count == needed) {
+            if (power >= needed) {
                 return true;
             }
         }
@@ -145,7 +178,7 @@ void replica_send(struct replica *replica, struct message *message, uint32_t to)
         replica->state.at.done |= 1u << type;
     }
     message->claim.from = id;
-    wire_sign(&message->claim);
+    wire_sign(&message->claim, replica->config.flawed);
     if (type == protocol.proposal && protocol.expired != NULL) {
         replica->state.at.proposal = *message;
     }
@@ -208,18 +241,19 @@ static void send_wish(struct replica *replica, uint32_t view)
     replica_send(replica, &message, TO_ALL);
 }
 
-/* The highest view that so many replicas have wished for, or gone beyond. */
+/* The highest view that replicas with so much power have wished for, or gone beyond. */
 static uint32_t wished_by(const struct replica *replica, uint32_t needed)
 {
     uint32_t highest = 0;
 
     for (uint32_t i = 0; i < REPLICAS; i++) {
-        uint32_t count = 0;
+        uint32_t there = 0;
 
         for (uint32_t k = 0; k < REPLICAS; k++) {
-            count += replica->wishes[k] >= replica->wishes[i] ? 1 : 0;
+            there |= replica->wishes[k] >= replica->wishes[i] ? 1u << k : 0;
         }
-        if (count >= needed && replica->wishes[i] > highest) {
+        if (replica->wishes[i] > highest &&
+            replica_power(current_validators(replica), there) >= needed) {
             highest = replica->wishes[i];
         }
     }
@@ -228,11 +262,13 @@ static uint32_t wished_by(const struct replica *replica, uint32_t needed)
 
 static void follow_wishes(struct replica *replica)
 {
-    if (wished_by(replica, FAULTY + 1) > replica->state.at.wish) {
-        send_wish(replica, wished_by(replica, FAULTY + 1));
+    const struct validators *validators = current_validators(replica);
+
+    if (wished_by(replica, validators->some_honest) > replica->state.at.wish) {
+        send_wish(replica, wished_by(replica, validators->some_honest));
     }
-    if (wished_by(replica, QUORUM) > replica->state.at.view) {
-        enter_view(replica, wished_by(replica, QUORUM));
+    if (wished_by(replica, validators->quorum) > replica->state.at.view) {
+        enter_view(replica, wished_by(replica, validators->quorum));
     }
 }
 
@@ -276,17 +312,20 @@ bool replica_must_propose(struct replica *replica)
 
 bool replica_add_reports(const struct replica *replica, struct message *proposal)
 {
+    const struct validators *validators = current_validators(replica);
     uint32_t view = replica->state.at.view;
+    uint32_t power = 0;
 
-    for (uint32_t i = 0; view > 0 && i < REPLICAS && proposal->report_count < QUORUM; i++) {
+    for (uint32_t i = 0; view > 0 && i < REPLICAS && power < validators->quorum; i++) {
         const struct message *report =
             replica_received(replica, protocol.report, view, (replica->config.id + i) % REPLICAS);
 
         if (report != NULL) {
             proposal->reports[proposal->report_count++] = report->claim;
+            power += validators->power[report->claim.from];
         }
     }
-    return view == 0 || proposal->report_count == QUORUM;
+    return view == 0 || power >= validators->quorum;
 }
 
 const struct message *replica_open_proposal(const struct replica *replica)
@@ -325,7 +364,7 @@ void replica_commit_if_prepared(struct replica *replica, uint32_t commit)
     struct certificate prepared;
 
     if (replica_has_sent(replica, protocol.vote) && !replica_has_sent(replica, commit) &&
-        replica_collect(replica, protocol.vote, at->view, QUORUM, &prepared) &&
+        replica_collect(replica, protocol.vote, at->view, replica_quorum(replica), &prepared) &&
         prepared.says.value == at->vote.value) {
         at->lock = prepared;
         at->done |= 1u << commit; /* so that one write covers both */
@@ -356,22 +395,25 @@ static bool has_fitting_certificate(const struct claim *claim, uint32_t vote)
             (protocol.heights == BLOCK_CHAIN || says->height == claim->says.height));
 }
 
-static bool has_fitting_reports(const struct message *message)
+static bool has_fitting_reports(const struct message *message, bool flawed)
 {
     const struct statement *says = &message->claim.says;
+    const struct validators *validators = replica_validators(flawed, says->height);
+    const bool any_height =
+        protocol.heights == BLOCK_CHAIN || (flawed && protocol.reports_of_any_height);
     uint32_t seen = 0;
 
     for (uint32_t i = 0; i < message->report_count; i++) {
         const struct claim *report = &message->reports[i];
 
         if (report->says.type != protocol.report || report->says.view != says->view ||
-            (protocol.heights != BLOCK_CHAIN && report->says.height != says->height) ||
+            (!any_height && report->says.height != says->height) ||
             (seen & 1u << report->from) != 0 || !has_fitting_certificate(report, protocol.vote)) {
             return false;
         }
         seen |= 1u << report->from;
     }
-    return message->report_count == 0 || message->report_count == QUORUM;
+    return message->report_count == 0 || replica_power(validators, seen) >= validators->quorum;
 }
 
 /* A wish for a height that is decided shows that its sender has missed the decision. */
@@ -395,9 +437,13 @@ static void receive(struct replica *replica, const struct input *in)
     const struct claim *claim = &message.claim;
 
     if (!wire_read(in->post.span, &message) || claim->from != in->post.from ||
-        !wire_verify(&message) || !has_fitting_reports(&message) ||
+        !wire_verify(&message, replica->config.flawed) ||
+        !has_fitting_reports(&message, replica->config.flawed) ||
         (claim->says.type == protocol.proposal && claim->says.value == 0)) {
         return;
+    }
+    if (protocol.received != NULL) {
+        protocol.received(replica, claim);
     }
     if (decisive != 0 && claim->says.type == protocol.decision) {
         if (has_fitting_certificate(claim, decisive) &&
@@ -463,6 +509,7 @@ static void *make(struct mem *mem, struct span config)
 
     if (replica != NULL && config.len == sizeof(replica->config)) {
         memcpy(&replica->config, config.at, config.len);
+        replica->mem = mem;
     }
     return replica;
 }

@@ -39,6 +39,14 @@ struct durable {
     struct certificate decision; /* the last one */
 };
 
+/* The replicas that vote at one height. They are the first `count`, and take turns to lead. */
+struct validators {
+    uint32_t count;
+    uint32_t power[REPLICAS];
+    uint32_t quorum;
+    uint32_t some_honest; /* more power than the faulty replicas can have */
+};
+
 struct replica_config {
     uint32_t id;
     uint32_t flawed; /* 1: as published; 0: with the repair */
@@ -50,6 +58,8 @@ struct replica {
     struct durable state, saved;
     uint64_t seed, now_us, entered_us, deadline_us;
     struct fx *fx;
+    struct mem *mem;
+    void *own;    /* for the protocol's `received` */
     bool changed; /* `advance` must run again */
     bool decided; /* in this view */
     uint32_t wishes[REPLICAS];
@@ -73,10 +83,22 @@ struct protocol {
     void (*advance)(struct replica *replica);
     /* May be NULL. It is called at each timeout, and returns false to stay in the view. */
     bool (*expired)(struct replica *replica);
+    /* May be NULL, for four equal votes at every height. */
+    const struct validators *(*validators)(bool flawed, uint32_t height);
+    /* May be NULL. It is called with each valid message, before that is stored. */
+    void (*received)(struct replica *replica, const struct claim *claim);
+    /* May be NULL. With the flaw, a signature covers only what this leaves of a statement. */
+    struct statement (*covered)(struct statement says);
+    bool reports_of_any_height; /* with the flaw, a proposal may show those */
 };
 extern const struct protocol protocol;
 extern const struct process_ops replica_ops;
 
+const struct validators *replica_validators(bool flawed, uint32_t height);
+/* The power of a set of replicas, which has a bit for each. */
+uint32_t replica_power(const struct validators *validators, uint32_t replicas);
+/* The power of a quorum at the replica's height. */
+uint32_t replica_quorum(const struct replica *replica);
 uint32_t replica_leader(uint32_t height, uint32_t view);
 /* The timeout of this view. It grows, so that a view is eventually long enough for slow links and
  * disks. A new height, or a commit in a chain, resets it. */
@@ -97,7 +119,7 @@ void replica_trace(struct replica *replica, enum replica_trace kind, uint32_t a,
 /* The stored message, or NULL. Messages are kept from the previous view on. */
 const struct message *replica_received(const struct replica *replica, uint32_t type, uint32_t view,
                                        uint32_t from);
-/* True if so many replicas have sent equal messages of this type and view. */
+/* True if replicas with so much power have sent equal messages of this type and view. */
 bool replica_collect(const struct replica *replica, uint32_t type, uint32_t view, uint32_t needed,
                      struct certificate *certificate);
 /* True if the replica leads this view, and has yet to propose. */
@@ -113,7 +135,7 @@ void replica_keep(struct replica *replica, const struct certificate *certificate
 /* The second phase of PBFT: if a quorum has cast the replica's own vote, keep the certificate as
  * `high` and `lock`, and send `commit` to all. */
 void replica_commit_if_prepared(struct replica *replica, uint32_t commit);
-/* Decide if so many replicas have sent equal messages of this type in this view. */
+/* Decide if replicas with so much power have sent equal messages of this type in this view. */
 void replica_decide_if(struct replica *replica, uint32_t type, uint32_t needed);
 
 #endif

@@ -1,7 +1,7 @@
 #include "bench/attacks/replica/wire.h"
 
 #include "base/hash.h"
-#include "bench/attacks/replica/replica.h"
+#include "bench/attacks/replica/describe.h"
 
 /* ---- shapes ---- */
 
@@ -36,64 +36,69 @@ uint32_t wire_digest(const struct statement *says)
     return (uint32_t)hash_bytes(span_make(says, sizeof(*says)), 0) | 1;
 }
 
-static uint32_t signature_of(const struct claim *claim)
+static uint32_t signature_of(const struct claim *claim, bool flawed)
 {
-    const uint32_t words[] = {wire_digest(&claim->says), claim->from, claim->voted_view,
+    const struct statement covered =
+        flawed && protocol.covered != NULL ? protocol.covered(claim->says) : claim->says;
+    const uint32_t words[] = {wire_digest(&covered), claim->from, claim->voted_view,
                               wire_digest(&claim->certificate.says)};
 
     return (uint32_t)hash_bytes(span_make(words, sizeof(words)), 0);
 }
 
-static uint32_t signature_of_vote(const struct certificate *certificate, uint32_t index)
+static uint32_t signature_of_vote(const struct certificate *certificate, uint32_t index,
+                                  bool flawed)
 {
     return signature_of(
-        &(struct claim){.says = certificate->says, .from = certificate->signers[index]});
+        &(struct claim){.says = certificate->says, .from = certificate->signers[index]}, flawed);
 }
 
-void wire_sign(struct claim *claim)
+void wire_sign(struct claim *claim, bool flawed)
 {
-    claim->signature = signature_of(claim);
+    claim->signature = signature_of(claim, flawed);
 }
 
-static bool verify_claim(const struct claim *claim)
+static bool verify_claim(const struct claim *claim, bool flawed)
 {
     const struct certificate *certificate = &claim->certificate;
+    const struct validators *validators = replica_validators(flawed, certificate->says.height);
     uint32_t seen = 0;
 
     for (uint32_t i = 0; i < certificate->count; i++) {
         uint32_t signer = certificate->signers[i];
 
         if (signer >= REPLICAS || (seen & 1u << signer) != 0 ||
-            certificate->signatures[i] != signature_of_vote(certificate, i)) {
+            certificate->signatures[i] != signature_of_vote(certificate, i, flawed)) {
             return false;
         }
         seen |= 1u << signer;
     }
-    return (certificate->count == 0 || certificate->count >= QUORUM) && claim->from < REPLICAS &&
-           claim->signature == signature_of(claim);
+    return (certificate->count == 0 || replica_power(validators, seen) >= validators->quorum) &&
+           claim->from < REPLICAS && claim->signature == signature_of(claim, flawed);
 }
 
-bool wire_verify(const struct message *message)
+bool wire_verify(const struct message *message, bool flawed)
 {
     for (uint32_t i = 0; i < message->report_count; i++) {
-        if (!verify_claim(&message->reports[i])) {
+        if (!verify_claim(&message->reports[i], flawed)) {
             return false;
         }
     }
-    return verify_claim(&message->claim);
+    return verify_claim(&message->claim, flawed);
 }
 
 static void resign_claim(const struct guest_run *run, struct claim *claim)
 {
+    const bool flawed = describe_is_flawed(run);
     struct certificate *certificate = &claim->certificate;
 
     for (uint32_t i = 0; i < certificate->count; i++) {
         if (guest_lies(run, certificate->signers[i])) {
-            certificate->signatures[i] = signature_of_vote(certificate, i);
+            certificate->signatures[i] = signature_of_vote(certificate, i, flawed);
         }
     }
     if (guest_lies(run, claim->from)) {
-        wire_sign(claim);
+        wire_sign(claim, flawed);
     }
 }
 

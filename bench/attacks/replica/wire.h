@@ -7,9 +7,12 @@
 
 #include "sim/byzantine.h"
 
+/* A protocol can define another number before it includes this. guests.py then compiles the shared
+ * code with it, too. */
+#ifndef REPLICAS
 #define REPLICAS 4u
-#define FAULTY   1u
-#define QUORUM   3u
+#endif
+#define QUORUM 3u /* of four replicas */
 
 struct statement {
     uint32_t type, height, view, value;
@@ -74,12 +77,12 @@ extern const struct shape shape_with_histories;    /* a value, and reports of sh
 
 /* The hash by which a block names its parent; never 0. */
 uint32_t wire_digest(const struct statement *says);
-void wire_sign(struct claim *claim);
+void wire_sign(struct claim *claim, bool flawed);
 void wire_write(const struct message *message, struct bytes *out);
 /* False if the bytes are malformed. It verifies no signature. */
 bool wire_read(struct span bytes, struct message *message);
 /* True if all signatures fit, and each certificate is empty or has a quorum of distinct signers. */
-bool wire_verify(const struct message *message);
+bool wire_verify(const struct message *message, bool flawed);
 /* The function `resign` of struct guest_byzantine. */
 void wire_resign(struct guest_run *run, const struct guest_altered *altered);
 

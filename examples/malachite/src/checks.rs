@@ -7,11 +7,12 @@ use terrarium_sim::{Checks, Fields, Observation, Query, Verdict, Violation};
 use crate::context::{Block, Height};
 use crate::server::Server;
 
-pub const GUARANTEES: [(&str, &str); 4] = [
+pub const GUARANTEES: [(&str, &str); 5] = [
     ("agreement", "all honest validators decide the same block at each height"),
     ("validity", "an honest validator decides only valid blocks"),
     ("no-equivocation", "an honest validator signs only one value in each step of a round"),
     ("locking", "an honest validator locks a block, or votes against its lock, only after a polka"),
+    ("evidence", "an honest validator stores the same evidence of an equivocation only once"),
 ];
 
 /// A trace event. The value 0 is nil.
@@ -92,6 +93,12 @@ impl History {
 impl Checks for History {
     fn saw(&mut self, event: &Observation) -> Result<(), Violation> {
         let Observation { process, name, fields, .. } = event;
+        if name == "accused" && fields.int("copies") > 1 {
+            let (copies, validator) = (fields.int("copies"), fields.int("validator"));
+            let why =
+                format!("{process} stores {copies} copies of its evidence against n{validator}");
+            return Err(Violation::new("evidence", why));
+        }
         if fields.get("value").is_none() {
             return Ok(());
         }

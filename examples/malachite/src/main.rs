@@ -11,6 +11,8 @@ use terrarium_sim::{Guest, Param, json};
 use server::Server;
 
 const FIELDS: [&str; 3] = ["height", "round", "value"];
+/// The unchanged library fails this check, which would hide its other findings.
+const EVIDENCE: &str = if cfg!(feature = "planted") { "on" } else { "off" };
 
 fn main() {
     let guest = Guest::<Server>::new("malachite", "n")
@@ -22,6 +24,11 @@ fn main() {
             Param::time("gossip").default("1s").help("the wait before a validator asks for help"),
         )
         .option(Param::choice("locking", &["on", "off"]).default("on").help("the check `locking`"))
+        .option(
+            Param::choice("evidence", &["on", "off"])
+                .default(EVIDENCE)
+                .help("the check `evidence`"),
+        )
         .message("PROPOSAL", &["height", "round", "value", "pol_round"])
         .message("PREVOTE", &FIELDS)
         .message("PRECOMMIT", &FIELDS)
@@ -33,6 +40,7 @@ fn main() {
         .trace("prevoted", &FIELDS)
         .trace("precommitted", &FIELDS)
         .trace("decided", &FIELDS)
+        .trace("accused", &["height", "validator", "copies"])
         .states(&["voting", "proposing", "finished"])
         .role("leader", "proposing")
         .checks(&checks::GUARANTEES, checks::History::new)

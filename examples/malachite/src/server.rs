@@ -176,7 +176,11 @@ impl Server {
                 if validators.get_by_address(&vote.signer).is_some()
                     && key.verify_signed_vote(&vote, &vote.signature, &vote.signer)
                 {
+                    let (signer, known) = (vote.signer, self.evidence(vote.signer).len());
                     self.apply(process, Input::Vote(vote));
+                    if self.evidence(signer).len() > known {
+                        self.accuse(process, signer);
+                    }
                 }
             }
             Message::Votes(_, _, votes) => {
@@ -193,6 +197,22 @@ impl Server {
                 }
             }
             Message::Status(..) => {}
+        }
+    }
+
+    /// The pairs of conflicting votes that the library has from a validator at this height.
+    fn evidence(&self, signer: Validator) -> &[(SignedVote<Chain>, SignedVote<Chain>)] {
+        self.driver.votes().evidence().get(&signer).map_or(&[], Vec::as_slice)
+    }
+
+    /// Reports how often the library has stored the latest of those pairs.
+    fn accuse(&self, process: &mut Process<Self>, signer: Validator) {
+        if process.options().text("evidence") == "on" {
+            let pairs = self.evidence(signer);
+            let copies = pairs.iter().filter(|pair| Some(*pair) == pairs.last()).count() as i64;
+            let (height, validator) = (self.driver.height().0 as i64, signer.0 as i64);
+            let fields = [("height", height), ("validator", validator), ("copies", copies)];
+            process.trace("accused", &fields);
         }
     }
 
