@@ -42,7 +42,8 @@ struct guest_altered {
 
 struct guest_byzantine {
     /* The number of Byzantine servers that the protocol tolerates in a cluster with these options
-     * and this many servers. NULL if it makes no such claim. */
+     * and this many servers. With guest->voting_power, both numbers are amounts of power. NULL if
+     * it makes no such claim. */
     uint32_t (*tolerates)(const struct guest_value *options, uint32_t servers);
     /* The field of the records that numbers rounds or views, such as "view"; may be NULL. */
     const char *round;

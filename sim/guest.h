@@ -475,6 +475,17 @@ struct guest {
      * Byzantine worlds for tests of locking. `decision_height` is its field that numbers the
      * decisions. Without one, each server counts them from its start. */
     const char *decision, *decision_height;
+    /* The voting power of each server, as in "4,1,1,1", or the name of a cluster option that has
+     * such a text. Slashes separate the validator sets of a run: "1,1,1,1,0/1,1,1,1,1". The claim
+     * then counts power instead of servers, in every set. NULL: all votes are equal. */
+    const char *voting_power;
+    /* The trace event whose text is a further validator set, for those that are not known in
+     * advance; may be NULL. */
+    const char *power_change;
+    /* The trace event whose first number is the size of a server's state, in any unit. Floods are
+     * judged by it. If NULL, they are judged by the memory that the process has allocated. */
+    const char *size_event;
+    uint32_t flood_buffer; /* the most messages of one peer that a server keeps on purpose, or 0 */
 };
 
 #endif

@@ -22,7 +22,8 @@ Patch = tuple[str, str, str, str]
 FIXES: dict[str, list[Patch]] = {
     # A polka certificate supports only a proposal for the same value.
     "polka-unmatched": [
-        ("driver", "mux.rs", f"cert.round == proposal.{name}()", "OLD && (BUG || cert.value_id == proposal.value().id())")
+        ("driver", "mux.rs", f"cert.round == proposal.{name}()",
+          "OLD && (BUG || cert.value_id == proposal.value().id())")
         for name in ("round", "pol_round")],
     # The same two votes are evidence only once.
     "evidence-repeated": [

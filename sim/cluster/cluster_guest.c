@@ -61,8 +61,10 @@ static const struct cluster_workload workloads[] = {
                          "how long a client waits for one reply"},                                 \
     [CLUSTER_RECOVERY] = {"recovery", GUEST_TIME, GUEST_KEYED, NULL, "30s",                        \
                           "the time that the servers may need after a fault"},                     \
-    [CLUSTER_TOLERATES] = {"tolerates", GUEST_NUMBER, LIMITED, "0..63", NULL,                      \
+    [CLUSTER_TOLERATES] = {"tolerates", GUEST_NUMBER, LIMITED, "0..4294967295", NULL,              \
                            "the number of Byzantine servers that the system claims to tolerate"},  \
+    [CLUSTER_POWER] = {"power", GUEST_WORD, GUEST_KEYED, NULL, NULL,                               \
+                       "the voting power of each node, as in 4,1,1,1; tolerates= then counts it"}, \
     [CLUSTER_SURVIVES] = {"survives", GUEST_NUMBER, LIMITED, "0..63", NULL,                        \
                           "the service must work while so many nodes are down or cut off"},        \
     [CLUSTER_ISOLATION] = {"isolation", GUEST_WORD, GUEST_KEYED, NULL, NULL,                       \
@@ -286,6 +288,10 @@ static enum err build(struct guest_run *run, struct text *why)
         text_str(why, "add workload=" CLUSTER_WORKLOADS " to the cluster line");
         return ERR_RANGE;
     }
+    if (!cluster->maelstrom && options[CLUSTER_POWER].given && options[CLUSTER_ZOOKEEPER].given) {
+        text_str(why, "power= cannot be combined with zookeeper=");
+        return ERR_RANGE;
+    }
     if (!take_isolation(run, why) || (cluster->maelstrom && !take_sizes(run, why))) {
         return ERR_RANGE;
     }
@@ -481,8 +487,8 @@ const struct guest maelstrom_guest = {
 
 static uint32_t tolerates(const struct guest_value *options, uint32_t servers)
 {
-    (void)servers;
-    return (uint32_t)options[CLUSTER_TOLERATES].number;
+    return options[CLUSTER_TOLERATES].given ? (uint32_t)options[CLUSTER_TOLERATES].number
+                                            : (servers - 1) / 3;
 }
 static const struct guest_byzantine claim = {.tolerates = tolerates, .sees_faulty = true};
 
@@ -558,6 +564,7 @@ static void variant_describe(struct variant *variant, const struct guest *base)
                                 : choice->durable ? durable_worlds
                                                   : base->worlds);
     guest->byzantine = choice->claims ? &claim : NULL;
+    guest->voting_power = choice->claims ? "power" : NULL;
     if (is_maelstrom(base) && choice->has_line && choice->workload->promise != SERVICE_EVENTUAL) {
         guest->condition_count--;
     }
@@ -645,7 +652,7 @@ static const struct guest *variant_of(const struct guest *base, const struct scn
         if (token->kind != SCN_KEYED) {
             continue;
         }
-        choice.claims |= span_is(token->key, "tolerates");
+        choice.claims |= span_is(token->key, "tolerates") || span_is(token->key, "power");
         choice.leader |= span_is(token->key, "leader");
         choice.durable =
             span_is(token->key, "durable") ? span_is(token->text, "yes") : choice.durable;

@@ -31,6 +31,7 @@ enum cluster_option {
     CLUSTER_SURVIVES,
     CLUSTER_ISOLATION,
     CLUSTER_TIMER_SLACK,
+    CLUSTER_POWER,
     CLUSTER_TOPOLOGY, /* from here on: only maelstrom_guest */
     CLUSTER_DURABLE,
     CLUSTER_FIRST,

@@ -14,6 +14,7 @@
 #include "sim/search/stop.h"
 #include "sim/source/fuzz/random_search.h"
 #include "sim/source/random/calibrate.h"
+#include "sim/source/random/calm_order.h"
 #include "sim/source/random/summary/html.h"
 #include "sim/source/random/text.h"
 #include "sim/support/protocol_traits.h"
@@ -101,7 +102,8 @@ static const struct cli_option fuzz_options[] = {
                    "with --save: also write an interactive HTML page for each saved scenario"},
     [FUZZ_TABLE] = {"table", 0, "N",
                     "measure the table of Byzantine behaviour against outcome with extra runs\n"
-                    "of the first N worlds (default: 300, or 0 with --plain or --program)"},
+                    "of the first N worlds (default: 300, or 0 with --plain or --program);\n"
+                    "ZooKeeper's search then lists all losses, in place of its short report"},
     [FUZZ_REPORT] = {"report", 0, "OUT",
                      "write the verdict and that table as a web page (OUT.html), with a\n"
                      "scenario and its page for each cell in the folder OUT-files"},
@@ -342,6 +344,10 @@ static bool settings_check(struct campaign_settings *settings, uint64_t given)
         return false;
     }
     settings->byzantine = campaign_is_byzantine(&settings->ask);
+    settings->brief =
+        settings->byzantine && campaign_generator()->losses != NULL &&
+        (given & (OPTION(TABLE) | OPTION(REPORT) | OPTION(PROBES) | OPTION(JSON))) == 0;
+    settings->table = settings->brief ? 0 : settings->table;
     if (settings->report != NULL && !settings->byzantine) {
         cli_error("--report", "this option requires Byzantine nodes; add --profile byzantine");
         return false;
@@ -515,6 +521,7 @@ static int run_seeds(struct campaign_settings *settings)
 {
     static struct calibration_result calibration;
 
+    calm_order_learn(&settings->ask);
     if (calibration_is_needed(settings)) {
         if (!calibration_run(settings, &calibration)) {
             return CLI_DEFECT;

@@ -4,6 +4,7 @@
 #include "sim/load/options.h"
 #include "sim/search/limits.h"
 #include "sim/search/stop.h"
+#include "sim/source/random/calm_order.h"
 #include "sim/source/random/world.h"
 
 #include <string.h>
@@ -106,6 +107,7 @@ static int hunt(const struct settings *settings, const char *with, const char *w
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
     ask.with = join_words(settings, with, planted);
+    calm_order_learn(&ask);
     while (good && outcome.result == RUN_GOOD && !outcome.invalid &&
            worlds <= settings->last - settings->first) {
         ask.seed = settings->first + worlds++;

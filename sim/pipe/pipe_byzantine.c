@@ -1,4 +1,5 @@
 /* pipe_byzantine.c - converts the member "byzantine" of the program's first line. */
+#include "base/strings.h"
 #include "sim/pipe/pipe_entries.h"
 
 #define TOLERATED_MAX 63 /* one of at most 64 processes is honest */
@@ -32,7 +33,8 @@ static void take_tolerates(struct text *why, const struct pipe_value *value)
         pipe_only.byzantine.tolerates = tolerates_third;
     } else if (span_is(text, "half")) {
         pipe_only.byzantine.tolerates = tolerates_half;
-    } else if (text_parse_u64(text, &number) == ERR_OK && number <= TOLERATED_MAX) {
+    } else if (text_parse_u64(text, &number) == ERR_OK &&
+               number <= (pipe_only.guest.voting_power == NULL ? TOLERATED_MAX : UINT32_MAX)) {
         pipe_only.tolerated = (uint32_t)number;
         pipe_only.byzantine.tolerates = tolerates_number;
     } else {
@@ -40,6 +42,40 @@ static void take_tolerates(struct text *why, const struct pipe_value *value)
                     "\"tolerates\" must be \"third\", \"half\" or an integer from 0 to 63, not ",
                     word);
     }
+}
+
+static void put_powers(struct text *why, const struct pipe_value *list, struct bytes *out)
+{
+    const struct pipe_entries powers = pipe_entries_of(why, list, "\"power\"", PIPE_COUNT);
+
+    for (uint32_t i = 0; i < powers.count; i++) {
+        bytes_str(out, i == 0 ? "" : ",");
+        bytes_str(out, powers.at[i].name);
+    }
+}
+
+/* A text as in struct guest, a list of powers, or a list of such lists. */
+static const char *take_power(struct text *why, const struct pipe_value *value)
+{
+    struct pipe_entries items;
+    struct bytes text;
+
+    if (value->kind != PIPE_IS_LIST) {
+        return pipe_is_null(value) ? nullptr : pipe_keep_text(value);
+    }
+    items = pipe_entries_of(why, value, "\"power\"", PIPE_JSON);
+    bytes_init(&text, &pipe_only.bump.mem);
+    if (items.count == 0 || items.at[0].value.kind != PIPE_IS_LIST) {
+        put_powers(why, value, &text);
+    } else {
+        items = pipe_entries_of(why, value, "\"power\"", PIPE_LIST);
+        for (uint32_t i = 0; i < items.count; i++) {
+            bytes_str(&text, i == 0 ? "" : "/");
+            put_powers(why, &items.at[i].value, &text);
+        }
+    }
+    bytes_u8(&text, 0);
+    return text.failed ? nullptr : (const char *)text.at;
 }
 
 static const char *const *take_checks(struct text *why, const struct pipe_value *value,
@@ -76,7 +112,12 @@ void pipe_take_byzantine(struct text *why, const struct pipe_value *value)
         RISKS,
         LIVENESS,
         DECISION,
-        HEIGHT
+        HEIGHT,
+        POWER,
+        POWER_CHANGE,
+        SIZE,
+        BUFFER,
+        TELLS_FAULTY
     };
     static const struct pipe_member members[] = {[TOLERATES] = {"tolerates", PIPE_SCALAR},
                                                  [ROUND] = {"round", PIPE_STRING},
@@ -86,7 +127,12 @@ void pipe_take_byzantine(struct text *why, const struct pipe_value *value)
                                                  [RISKS] = {"risks", PIPE_LIST},
                                                  [LIVENESS] = {"liveness", PIPE_LIST},
                                                  [DECISION] = {"decision", PIPE_STRING},
-                                                 [HEIGHT] = {"height", PIPE_STRING}};
+                                                 [HEIGHT] = {"height", PIPE_STRING},
+                                                 [POWER] = {"power", PIPE_JSON},
+                                                 [POWER_CHANGE] = {"power_change", PIPE_STRING},
+                                                 [SIZE] = {"size", PIPE_STRING},
+                                                 [BUFFER] = {"buffer", PIPE_ID},
+                                                 [TELLS_FAULTY] = {"tell_faulty", PIPE_FLAG}};
     static const struct pipe_shape shape = {"\"byzantine\"", members, ARRAY_COUNT(members), 0};
     struct pipe_object object;
 
@@ -98,7 +144,14 @@ void pipe_take_byzantine(struct text *why, const struct pipe_value *value)
     pipe_only.guest.byzantine = &pipe_only.byzantine;
     pipe_only.guest.decision = pipe_keep_member(&object, DECISION);
     pipe_only.guest.decision_height = pipe_keep_member(&object, HEIGHT);
-    if (pipe_has(&object, TOLERATES)) {
+    pipe_only.guest.power_change = pipe_keep_member(&object, POWER_CHANGE);
+    pipe_only.guest.size_event = pipe_keep_member(&object, SIZE);
+    pipe_only.guest.flood_buffer = (uint32_t)pipe_get_integer(&object, BUFFER);
+    pipe_only.tells_faulty = pipe_get_integer(&object, TELLS_FAULTY) != 0;
+    if (pipe_has(&object, POWER)) {
+        pipe_only.guest.voting_power = take_power(why, &object.values[POWER]);
+    }
+    if (pipe_has(&object, TOLERATES) && why->len == 0) {
         take_tolerates(why, &object.values[TOLERATES]);
     }
     if (pipe_has(&object, PARTS) && why->len == 0) {

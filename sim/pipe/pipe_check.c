@@ -151,6 +151,27 @@ static void put_event(struct pipe_writer *writer, const struct effect *event)
     }
 }
 
+static void send_saw(struct guest_run *run)
+{
+    if (!pipe_may_batch(run) || !pipe_defer(pipe_only.now)) {
+        pipe_observe(run);
+    }
+}
+
+/* The checks learn of a faulty process before any later event. */
+static void tell_faulty(struct guest_run *run)
+{
+    struct guest_set *told = &((struct pipe_run *)run->state)->told_faulty;
+
+    for (uint32_t p = 0; pipe_only.tells_faulty && p < sim_count(run->sim); p++) {
+        if (guest_lies(run, p) && !guest_set_has(told, p)) {
+            guest_set_add(told, p);
+            (void)begin_saw(run, "faulty", p);
+            send_saw(run);
+        }
+    }
+}
+
 void pipe_saw(struct guest_run *run, const char *what, uint32_t process, const struct effect *event)
 {
     struct pipe_writer *writer;
@@ -158,14 +179,13 @@ void pipe_saw(struct guest_run *run, const char *what, uint32_t process, const s
     if (!pipe_only.watches || sim_is_twin(run->sim, process)) {
         return;
     }
+    tell_faulty(run);
     writer = begin_saw(run, what, process);
     if (event != NULL) {
         ((struct pipe_run *)run->state)->traced = true;
         put_event(writer, event);
     }
-    if (!pipe_may_batch(run) || !pipe_defer(pipe_only.now)) {
-        pipe_observe(run);
-    }
+    send_saw(run);
 }
 
 void pipe_finish(struct guest_run *run)
@@ -176,6 +196,7 @@ void pipe_finish(struct guest_run *run)
     struct text why;
 
     if (pipe_only.watches && !sim_get_finding(run->sim, &finding)) {
+        tell_faulty(run);
         (void)begin_saw(run, "end", SIM_NONE);
         pipe_observe(run);
     }

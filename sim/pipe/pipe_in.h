@@ -113,6 +113,7 @@ struct pipe {
     const char *const *probes;
     struct service service;
     struct guest_byzantine byzantine;
+    bool tells_faulty;   /* the checks are told who is faulty */
     bool resigns;        /* the program responds to "resign" */
     int64_t first_node;  /* the integer that stands for the first process in messages */
     uint32_t tolerated;  /* if "tolerates" is an integer */
@@ -240,6 +241,7 @@ enum err pipe_verb(struct guest_run *run, const struct guest_call *call);
 /* ---- checks: pipe_check.c ---- */
 struct pipe_run {
     bool traced; /* the checks have received a trace event */
+    struct guest_set told_faulty;
     uint64_t end_us;
     struct sim_foreseen next[SIM_FORESEE_MAX]; /* the steps that the last frame has offered */
     uint32_t taken;                            /* the number of those that have happened */

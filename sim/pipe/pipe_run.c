@@ -189,6 +189,10 @@ static void trace(struct guest_run *run, const struct sim_event *event)
         return;
     }
     kind = &pipe_only.guest.trace_events[effect->id - 1];
+    if (pipe_only.guest.size_event != nullptr &&
+        strcmp(kind->name, pipe_only.guest.size_event) == 0) {
+        return; /* it may come with every step */
+    }
     say_event(run, event, kind);
     if (!guest_lies(run, event->process)) {
         pipe_saw(run, kind->name, event->process, effect);

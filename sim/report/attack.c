@@ -62,6 +62,14 @@ static void print_partitions(FILE *out, const struct run_story_attack *attack)
     }
 }
 
+static void print_rows(FILE *out, const struct run_story_message *rows, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        fprintf(out, "  %4llu.%06llu  %s %s\n", (llu)(rows[i].at_us / 1000000),
+                (llu)(rows[i].at_us % 1000000), rows[i].process, rows[i].text);
+    }
+}
+
 static void print_messages(FILE *out, const struct run_story_attack *attack)
 {
     fputs("  Byzantine messages:", out);
@@ -70,12 +78,7 @@ static void print_messages(FILE *out, const struct run_story_attack *attack)
                 attack->message_count + attack->other_messages);
     }
     fputc('\n', out);
-    for (uint32_t i = 0; i < attack->message_count; i++) {
-        const struct run_story_message *message = &attack->messages[i];
-
-        fprintf(out, "  %4llu.%06llu  %s %s\n", (llu)(message->at_us / 1000000),
-                (llu)(message->at_us % 1000000), message->process, message->text);
-    }
+    print_rows(out, attack->messages, attack->message_count);
 }
 
 void cli_attack_print(FILE *out, const struct run_story_attack *attack)
@@ -88,6 +91,10 @@ void cli_attack_print(FILE *out, const struct run_story_attack *attack)
     }
     if (attack->incomplete) {
         fputs("  later messages are not listed, because the run had too many to keep\n", out);
+    }
+    if (attack->contradiction_count > 0) {
+        fputs("  honest servers that contradict themselves:\n", out);
+        print_rows(out, attack->contradictions, attack->contradiction_count);
     }
 }
 
@@ -144,6 +151,11 @@ void cli_attack_json(struct json *json, const struct run_story_attack *attack)
     json_put_list(json, "messages");
     for (uint32_t i = 0; i < attack->message_count; i++) {
         json_message(json, &attack->messages[i]);
+    }
+    json_list_end(json);
+    json_put_list(json, "contradictions");
+    for (uint32_t i = 0; i < attack->contradiction_count; i++) {
+        json_message(json, &attack->contradictions[i]);
     }
     json_list_end(json);
     json_put_u64(json, "other_partitions", attack->other_partitions);
@@ -210,6 +222,10 @@ void cli_attack_read(const struct json_value *story, struct run_story_attack *at
     for (bool any = open_list(&object, "messages", &in);
          any && attack->message_count < RUN_STORY_MESSAGES && json_next_item(&in, &item);) {
         read_message(&item, &attack->messages[attack->message_count++]);
+    }
+    for (bool any = open_list(&object, "contradictions", &in);
+         any && attack->contradiction_count < RUN_STORY_WAVERERS && json_next_item(&in, &item);) {
+        read_message(&item, &attack->contradictions[attack->contradiction_count++]);
     }
     cli_json_line(&object, "round", attack->round, sizeof(attack->round));
     attack->acted = json_is_true(&object, "misbehaved");

@@ -180,10 +180,10 @@ static void print_claim(FILE *out, const struct run_report *report)
         text_init(&text, buffer, sizeof(buffer));
         run_put_claim(claim, &text);
         fprintf(out, "  %s: %s\n",
-                report->lost                       ? "expected loss"
-                : report->harm != RUN_HARM_NONE    ? "finding"
-                : claim->faulty > claim->tolerated ? "beyond the claim"
-                                                   : "within the claim",
+                report->lost                    ? "expected loss"
+                : report->harm != RUN_HARM_NONE ? "finding"
+                : run_claim_is_exceeded(claim)  ? "beyond the claim"
+                                                : "within the claim",
                 buffer);
     }
 }
@@ -382,7 +382,13 @@ static void json_claim(struct json *json, const struct run_report *report)
     } else {
         json_put_null(json, "tolerated");
     }
+    if (claim->power > 0) {
+        json_put_u64(json, "power", claim->power);
+        json_put_u64(json, "faulty_power", claim->faulty_power);
+    }
     json_put_bool(json, "misbehaved", claim->misdeeds > 0);
+    json_put_u64(json, "altered_messages", claim->delivered.altered);
+    json_put_u64(json, "reused_messages", claim->delivered.reused);
     json_put_bool(json, "expected_loss", report->lost);
     if (claim->depth.reached) {
         json_put_i64(json, "highest_round", claim->depth.highest);

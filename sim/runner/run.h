@@ -56,7 +56,7 @@ struct run_process {
     X(recorder)                                                                                   \
     /* evidence/ */  X(tally) X(checks) X(warnings) X(obligations) X(inspection) X(clues)         \
     /* faults/ */    X(calm) X(links) X(disks) X(log)                                             \
-    /* byzantine/ */ X(lies) X(twins) X(faulty) X(harms)                                          \
+    /* byzantine/ */ X(lies) X(twins) X(faulty) X(harms) X(floods) X(deliveries) X(statements)    \
     /* lines/ */     X(chains) X(traps) X(acts) X(instant) X(operations) X(meters) X(warmup)      \
                      X(fuzz)                                                                      \
     /* review/ */    X(halts)                                                                     \

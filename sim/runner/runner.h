@@ -211,20 +211,36 @@ struct run_depth {
     int64_t highest;
 };
 
+/* The messages of Byzantine nodes that honest processes have received. */
+struct run_delivered {
+    uint64_t altered; /* or added */
+    uint64_t reused;  /* with content that was signed for another place */
+    uint64_t floods;  /* those that were long enough to be judged */
+};
+
 /* The Byzantine servers of a run, and how many of them the guest tolerates
  * (docs/simulate/bft.md). */
 struct run_claim {
     bool made;                           /* otherwise `tolerated` is 0 */
     uint32_t servers, faulty, tolerated; /* the copies of a node count once */
-    uint32_t honest_stopped;             /* honest servers that are down or paused at the end */
-    uint64_t misdeeds;                   /* see guest_misbehaved */
-    uint64_t honest_traces;              /* trace events of honest processes */
-    struct guest_set processes;          /* all Byzantine ones, including copies and clients */
+    /* With voting power, these two and `tolerated` are amounts of it, in the validator set that is
+     * worst for the claim. Otherwise both are 0. */
+    uint32_t power, faulty_power;
+    uint32_t honest_stopped;        /* honest servers that are down or paused at the end */
+    uint64_t misdeeds;              /* see guest_misbehaved */
+    uint64_t honest_traces;         /* trace events of honest processes */
+    struct guest_set honest_events; /* the kinds of those events */
+    struct guest_set processes;     /* all Byzantine ones, including copies and clients */
     struct run_decided decided;
     struct run_depth depth;
+    struct run_delivered delivered;
     bool twins_heard; /* honest servers have heard both copies; a guest's must also have differed */
     bool unhealed;    /* at the end, a `round` line is active or honest processes lose messages */
 };
+static inline bool run_claim_is_exceeded(const struct run_claim *claim)
+{
+    return (claim->power > 0 ? claim->faulty_power : claim->faulty) > claim->tolerated;
+}
 /* "2 of 4 servers are faulty, and the protocol tolerates 1" */
 void run_put_claim(const struct run_claim *claim, struct text *text);
 

@@ -15,6 +15,7 @@
 #define RUN_STORY_REFUSALS    6u
 #define RUN_STORY_MESSAGES    12u
 #define RUN_STORY_PARTITIONS  12u
+#define RUN_STORY_WAVERERS    8u
 #define RUN_STORY_TEXT_BYTES  400u
 #define RUN_STORY_CAUSE_BYTES 160u
 #define RUN_STORY_PLAIN_BYTES 240u
@@ -74,6 +75,9 @@ struct run_story_attack {
     uint32_t other_messages, other_partitions; /* those that the lists leave out */
     struct run_story_message messages[RUN_STORY_MESSAGES];
     struct run_story_partition partitions[RUN_STORY_PARTITIONS];
+    /* For each honest server that has contradicted itself, the first such message. */
+    uint32_t contradiction_count;
+    struct run_story_message contradictions[RUN_STORY_WAVERERS];
 };
 static inline bool run_story_has_attack(const struct run_story_attack *attack)
 {

@@ -3,6 +3,7 @@
 #include "sim/byzantine.h"
 #include "sim/scenario/twins.h"
 #include "sim/scenario/verbs.h"
+#include "sim/support/voting.h"
 
 #define SITE_NAME_MAX 64u
 
@@ -229,6 +230,46 @@ static bool check_decision(const struct guest *guest, struct text *why)
     return true;
 }
 
+static bool check_power(const struct guest *guest, struct text *why)
+{
+    const char *power = guest->voting_power;
+    const uint32_t option = voting_option(guest);
+
+    if ((power != nullptr || guest->power_change != nullptr) && !guest_has_claim(guest)) {
+        text_str(why, "voting power needs a claim; declare how much the protocol `tolerates`");
+        return false;
+    }
+    if (power != nullptr && (power[0] < '0' || power[0] > '9') &&
+        (option == SIM_NONE || guest->options[option].kind > GUEST_TEXT)) {
+        text_format(why, "the voting power %s is neither numbers nor a cluster option with a text",
+                    power);
+        return false;
+    }
+    if (guest->power_change != nullptr && scn_trace_event(guest, guest->power_change) == nullptr) {
+        text_format(why, "the `power_change` %s is not one of the trace events",
+                    guest->power_change);
+        return false;
+    }
+    return true;
+}
+
+static bool check_size(const struct guest *guest, struct text *why)
+{
+    const struct guest_trace_event *event = scn_trace_event(guest, guest->size_event);
+
+    if (guest->size_event != nullptr &&
+        (event == nullptr || event->a == nullptr || event->a[0] == 0)) {
+        text_format(why, "the `size` %s is not a trace event with a number", guest->size_event);
+        return false;
+    }
+    if (guest->flood_buffer > SCN_FLOOD_MAX / SCN_FLOOD_PER_BUFFER) {
+        text_format(why, "floods cannot fill a buffer of more than %u messages",
+                    SCN_FLOOD_MAX / SCN_FLOOD_PER_BUFFER);
+        return false;
+    }
+    return true;
+}
+
 /* The parser would read such a line as the keyword. */
 static bool check_keywords(const struct guest *guest, struct text *why)
 {
@@ -257,5 +298,6 @@ bool guest_tables_check(const struct guest *guest, struct text *why)
            check_verbs("verb", guest->verbs, guest->verb_count, why) &&
            check_verbs("set-up line", guest->setups, guest->setup_count, why) &&
            check_keywords(guest, why) && check_words(guest, why) && check_sites(guest, why) &&
-           check_layouts(guest, why) && check_decision(guest, why);
+           check_layouts(guest, why) && check_decision(guest, why) && check_power(guest, why) &&
+           check_size(guest, why);
 }

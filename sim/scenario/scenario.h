@@ -184,13 +184,26 @@ enum scn_byz_kind {
     SCN_BYZ_FORWARD,  /* send it to them unchanged */
     SCN_BYZ_DELAY,    /* send it `value` microseconds late */
     SCN_BYZ_FORGET,   /* restart with an empty disk after sending it */
-    SCN_BYZ_FLOOD,    /* send `value` copies behind it */
+    SCN_BYZ_FLOOD,    /* send `value` copies behind it; in each, the part `path` is one higher */
+    SCN_BYZ_REUSE,    /* use evidence that others have signed for another place */
 };
+#define SCN_FLOOD_MAX        1000000u
+#define SCN_FLOOD_PER_BUFFER 4u             /* see scn_flood_size */
+#define SCN_FLOOD_CHECK      "flood-memory" /* the name of its finding */
+/* A shorter flood may only fill a buffer that has a limit, so it is not judged. */
+static inline uint32_t scn_flood_size(const struct guest *guest)
+{
+    const uint32_t least = 4096;
+    const uint32_t declared = SCN_FLOOD_PER_BUFFER * guest->flood_buffer;
+
+    return declared > least ? declared : least;
+}
 struct scn_byz {
     enum scn_byz_kind kind;
     bool also;              /* the altered record follows the original one */
     struct span path;       /* of the parts to edit: see sim/support/parts.h */
     struct span json;       /* SET: a string, null, true or false as JSON; otherwise empty */
+    bool relabel;           /* REUSE: the evidence gets the counters of the message */
     bool added;             /* SET: add `value` to the old one */
     int64_t value;          /* SET: the value; REPLAY, COPY: how far back; NOISE: which noise */
     uint32_t rate_ppm;      /* NOISE: share of the records */
@@ -200,10 +213,10 @@ struct scn_byz {
     uint64_t from_us;
     uint64_t until_us; /* 0: to the end */
 };
-/* True if the line has a path. */
+/* True if the line alters parts of the record that it matches. */
 static inline bool scn_byz_edits(const struct scn_byz *lie)
 {
-    return lie->path.len > 0;
+    return lie->kind == SCN_BYZ_REUSE || (lie->path.len > 0 && lie->kind != SCN_BYZ_FLOOD);
 }
 /* True if the line matches the records that the node receives. */
 static inline bool scn_byz_responds(const struct scn_byz *lie)
@@ -293,7 +306,7 @@ static inline bool scn_is_lasting(const struct scn_line *line)
 struct scn_problem {
     uint32_t line, column; /* from 1 */
     bool warning;          /* the line does nothing, the file still runs */
-    char text[232];
+    char text[264];
 };
 
 /* What the comments of a saved finding say (sim/finding/fields.h). Other files have only zeros. */

@@ -9,14 +9,18 @@
 
 #define REPLAY_MAX 7 /* how far back a replayed record or a copied part can be */
 
-constexpr int64_t FLOOD_MAX = 1000000;
-
 /* ---- paths ---- */
 
 static bool suits(const struct part *part, enum scn_byz_kind kind, bool json)
 {
     if (kind == SCN_BYZ_SET) {
         return part_is_scalar(part) || json;
+    }
+    if (kind == SCN_BYZ_REUSE) {
+        return part_is_evidence(part);
+    }
+    if (kind == SCN_BYZ_FLOOD) {
+        return part->kind == GUEST_PART_COUNTER || part->kind == GUEST_PART_VALUE;
     }
     return kind == SCN_BYZ_COPY || part->name == NULL;
 }
@@ -49,7 +53,10 @@ static bool find_part(struct scn_parse *parse, const struct parts *outline,
 
 static const char *path_wanted(const struct guest *guest, enum scn_byz_kind kind)
 {
-    if (kind != SCN_BYZ_SET && kind != SCN_BYZ_COPY) {
+    if (kind == SCN_BYZ_REUSE) {
+        return "a list or a group with signers that the guest declares in this message";
+    }
+    if (kind != SCN_BYZ_SET && kind != SCN_BYZ_COPY && kind != SCN_BYZ_FLOOD) {
         return "an element of a list that the guest declares in this message, such as proof.0";
     }
     return parts_are_json(guest) || (guest->byzantine != NULL && guest->byzantine->layout_count > 0)
@@ -217,6 +224,28 @@ static bool byz_copy(struct scn_parse *parse, struct scn_byz *lie)
     return true;
 }
 
+/* Does a path follow, where one is optional? */
+static bool has_path(struct scn_parse *parse)
+{
+    const struct scn_token *token = scn_peek(parse);
+    int64_t number;
+
+    return token != nullptr && token->kind == SCN_WORD && !scn_read_number(token->text, &number) &&
+           nearest_index("to|from|until|relabel", token->text) == SCN_NONE;
+}
+
+static bool byz_reuse(struct scn_parse *parse, const struct guest_record *record,
+                      struct scn_byz *lie)
+{
+    struct part part;
+
+    if ((has_path(parse) && !byz_path(parse, record, lie, &part)) || !byz_copy(parse, lie)) {
+        return false;
+    }
+    lie->relabel = scn_take_word(parse, "relabel");
+    return true;
+}
+
 static bool byz_arguments(struct scn_parse *parse, const struct guest_record *record,
                           struct scn_byz *lie)
 {
@@ -238,7 +267,10 @@ static bool byz_arguments(struct scn_parse *parse, const struct guest_record *re
         return byz_number(parse, lie, REPLAY_MAX,
                           "a number from 0 to 7 (how many messages to go back)");
     case SCN_BYZ_FLOOD:
-        return byz_number(parse, lie, FLOOD_MAX, "a number of copies, up to 1000000");
+        return byz_number(parse, lie, SCN_FLOOD_MAX, "a number of copies, up to 1000000") &&
+               (!has_path(parse) || byz_path(parse, record, lie, &part));
+    case SCN_BYZ_REUSE:
+        return byz_reuse(parse, record, lie);
     case SCN_BYZ_NOISE:
         return byz_noise(parse, lie);
     case SCN_BYZ_DELAY:
@@ -266,7 +298,7 @@ static bool byz_unknown(struct scn_parse *parse, const struct nearest *near)
     }
     return scn_expected(
         parse,
-        "set, copy, drop, repeat, fill, swap, noise, replay, flood, withhold, delay, echo, "
+        "set, copy, reuse, drop, repeat, fill, swap, noise, replay, flood, withhold, delay, echo, "
         "relay, forward or forget",
         near);
 }
@@ -286,10 +318,11 @@ static bool byz_parse(struct scn_parse *parse, const struct scn_pattern *pattern
             continue;
         }
         lie->kind = scn_byz_words[i].kind;
-        if (lie->also &&
-            nearest_index("set|copy|drop|repeat|fill|swap|noise|replay", token->text) == SCN_NONE) {
+        if (lie->also && nearest_index("set|copy|reuse|drop|repeat|fill|swap|noise|replay",
+                                       token->text) == SCN_NONE) {
             return scn_expected(
-                parse, "set, copy, drop, repeat, fill, swap, noise or replay after `also`", NULL);
+                parse, "set, copy, reuse, drop, repeat, fill, swap, noise or replay after `also`",
+                NULL);
         }
         parse->at++;
         return byz_arguments(parse, pattern->record, lie);

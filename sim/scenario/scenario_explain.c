@@ -424,6 +424,18 @@ static void put_byz_around(struct explain *explain, const char *before, const st
     put(explain, after);
 }
 
+static void put_byz_reuse(struct explain *explain, const struct scn_byz *lie)
+{
+    if (lie->path.len > 0) {
+        put_byz_around(explain, "with other signed evidence as ", lie, ", and with its value");
+    } else {
+        put(explain, "replaced by a vote that an honest node has signed");
+    }
+    put(explain, lie->relabel ? ", but under the counters of this message" : "");
+    put(explain, ", going back by ");
+    put_u64(explain, (uint64_t)lie->value);
+}
+
 static void put_byz_change(struct explain *explain, const struct scn_byz *lie)
 {
     switch (lie->kind) {
@@ -483,6 +495,12 @@ static void put_byz_change(struct explain *explain, const struct scn_byz *lie)
         put(explain, "followed by ");
         put_u64(explain, (uint64_t)lie->value);
         put(explain, " copies");
+        if (lie->path.len > 0) {
+            put_byz_around(explain, ", in which ", lie, " rises");
+        }
+        return;
+    case SCN_BYZ_REUSE:
+        put_byz_reuse(explain, lie);
         return;
     case SCN_BYZ_FORGET:
         put(explain, "and then restarts once with an empty disk");

@@ -1,5 +1,7 @@
 #include "sim/scenario/scenario_in.h"
 
+#include "sim/byzantine.h"
+
 #include "base/ensure.h"
 #include "base/quantity.h"
 
@@ -111,6 +113,9 @@ static bool parse_must(struct scn_parse *parse)
     token = scn_peek(parse);
     nearest_init(&near, token == NULL ? (struct span){0} : token->text);
     nearest_try_words(&near, "expectation|progress|assertion");
+    if (guest_has_claim(guest)) {
+        nearest_try(&near, SCN_FLOOD_CHECK);
+    }
     for (uint32_t i = 0; i < guest->check_count; i++) {
         nearest_try(&near, guest->checks[i].name);
     }

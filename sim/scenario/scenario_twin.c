@@ -25,8 +25,11 @@ const struct guest_field *scn_round_field(const struct guest *guest,
 
 const struct guest_trace_event *scn_decision_event(const struct guest *guest)
 {
-    const char *name = guest->decision;
+    return scn_trace_event(guest, guest->decision);
+}
 
+const struct guest_trace_event *scn_trace_event(const struct guest *guest, const char *name)
+{
     for (uint32_t i = 0; name != NULL && i < guest->trace_event_count; i++) {
         if (strcmp(guest->trace_events[i].name, name) == 0) {
             return &guest->trace_events[i];

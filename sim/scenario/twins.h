@@ -24,6 +24,8 @@ const struct guest_field *scn_round_field(const struct guest *guest,
                                           const struct guest_record *record);
 /* True if some record of the guest has that field. */
 bool scn_has_rounds(const struct guest *guest);
+/* NULL if the guest has no trace event with this name, which may be NULL. */
+const struct guest_trace_event *scn_trace_event(const struct guest *guest, const char *name);
 /* The trace event that the guest declares as its `decision`; NULL if there is none. */
 const struct guest_trace_event *scn_decision_event(const struct guest *guest);
 /* True if the guest implements twins itself, with the cluster option `twin`. */

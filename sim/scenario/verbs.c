@@ -39,6 +39,12 @@ const struct guest_param scn_cluster_params[] = {
         "a text that a program prints before it exits or aborts on purpose; | separates several"),
     [SCN_CLUSTER_DATE] =
         KEY("date", GUEST_WORD, "the day on which the world begins, as in 2027-03-31"),
+    [SCN_CLUSTER_LINKS] = {.name = "links",
+                           .kind = GUEST_CHOICE,
+                           .flags = GUEST_KEYED,
+                           .words = "lossy|reliable",
+                           .help = "with `reliable`, a datagram between honest processes is sent "
+                                   "again until it has arrived, and arrives once"},
 };
 const struct guest_param scn_operation_params[] = {
     [SCN_OPERATION_TIMES] =
@@ -211,7 +217,10 @@ const struct scn_byz_word scn_byz_words[] = {
     {"forward", SCN_BYZ_FORWARD, "send a received message to the other servers, unchanged"},
     {"delay", SCN_BYZ_DELAY, "TIME: send the message that much later"},
     {"forget", SCN_BYZ_FORGET, "restart with an empty disk after sending the message"},
-    {"flood", SCN_BYZ_FLOOD, "N: send N copies behind the message, on a stream"},
+    {"flood", SCN_BYZ_FLOOD,
+     "N [COUNTER]: send N copies behind the message; in datagrams, the counter rises with each"},
+    {"reuse", SCN_BYZ_REUSE,
+     "[CERTIFICATE] [N] [relabel]: present the N-th other certificate or vote that was seen"},
 };
 const uint32_t scn_byz_word_count = ARRAY_COUNT(scn_byz_words);
 

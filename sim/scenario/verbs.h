@@ -19,6 +19,7 @@ enum scn_cluster_param {
     SCN_CLUSTER_FEATURES,
     SCN_CLUSTER_INTENDED_EXIT,
     SCN_CLUSTER_DATE,
+    SCN_CLUSTER_LINKS,
     SCN_CLUSTER_PARAMS
 };
 /* The options of a guest for that line. A new common option must not lower this limit. */

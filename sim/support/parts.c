@@ -261,6 +261,36 @@ void parts_outline(struct parts *parts, const struct guest *guest,
     }
 }
 
+/* ---- evidence ---- */
+
+static bool has_signer(const struct guest_part *members, uint32_t depth)
+{
+    for (const struct guest_part *m = members; is_member(m) && depth < GUEST_PART_DEPTH_MAX; m++) {
+        if (m->kind == GUEST_PART_NODE || m->kind == GUEST_PART_SENDER ||
+            has_signer(m->members, depth + 1)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool part_is_evidence(const struct part *part)
+{
+    return part->name != nullptr && !part_is_scalar(part) &&
+           has_signer(part->declared->members, part->depth);
+}
+
+uint32_t parts_end_of(const struct parts *parts, uint32_t index)
+{
+    uint32_t end = index == SIM_NONE ? parts_count(parts) : index + 1;
+
+    while (end < parts_count(parts) &&
+           parts_at(parts, end)->depth > parts_at(parts, index)->depth) {
+        end++;
+    }
+    return end;
+}
+
 /* ---- paths ---- */
 
 /* Remove the last step from the path, with the dot before it. */

@@ -43,6 +43,11 @@ static inline bool part_is_scalar(const struct part *part)
     return part->kind != GUEST_PART_GROUP && part->kind != GUEST_PART_LIST;
 }
 
+/* True for a named group or list that can have signers: a certificate, or an embedded message. */
+bool part_is_evidence(const struct part *part);
+/* The index after the last descendant of a part. SIM_NONE stands for the whole message. */
+uint32_t parts_end_of(const struct parts *parts, uint32_t index);
+
 /* True if the guest's records are altered as JSON. */
 bool parts_are_json(const struct guest *guest);
 /* NULL if the guest declares none for this record. */

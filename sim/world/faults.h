@@ -14,6 +14,9 @@ void sim_set_buggify(struct sim *sim, const char *const *sites, const uint32_t *
  * call. Does nothing if the process is down. */
 void sim_inject(struct sim *sim, uint32_t from, uint32_t to, struct span bytes);
 
+/* The memory that the process has allocated; 0 while it is down. */
+uint64_t sim_used_bytes(const struct sim *sim, uint32_t process);
+
 /* If set, a failed assertion in a step of `process` only makes it halt, and is no finding. */
 void sim_set_expendable(struct sim *sim, uint32_t process, bool expendable);
 /* The nth effect from 0 that waits until a replace of `process` is durable; NULL after the last. */

@@ -506,6 +506,13 @@ void sim_squeeze(struct sim *sim, uint32_t process, uint64_t left_bytes)
     }
 }
 
+uint64_t sim_used_bytes(const struct sim *sim, uint32_t process)
+{
+    const struct sim_process *p = sim_process_at(sim, process);
+
+    return p->up && p->mem != nullptr ? p->mem->used_bytes : 0;
+}
+
 void sim_set_expendable(struct sim *sim, uint32_t process, bool expendable)
 {
     sim_process_at(sim, process)->expendable = expendable;

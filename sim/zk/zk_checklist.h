@@ -97,7 +97,7 @@
     X(HISTORY_KEPT, "history-kept",                                                                \
       "a server keeps its old files when a leader replaces committed transactions, but not when "  \
       "it was only lagging")                                                                       \
-    X(NO_EXIT, "no-exit", "no process exits because of a message from a Byzantine process")        \
+    X(NO_EXIT, "no-exit", "no honest process exits because of a message from a Byzantine process") \
     X(BLAME, "blame", "an honest server never names another honest server as faulty")              \
     X(REJOINS, "rejoins",                                                                          \
       "a learner does not join and leave one leader in a tight loop, nor rejoin with a snapshot "  \

@@ -174,8 +174,9 @@ def caveats():
     """A verdict says what it does not cover, and only that."""
     fuzz = 'fuzz --profile twins --seeds 1..3 -j 1 --plain --no-strict'
     caveats = {'SAFETY', 'LIVENESS', 'not running', 'INCOMPLETE'}
-    for options, wanted in [(guest(), set()), (guest(WORLDS[:-1]), {'LIVENESS'}), (guest(mode='quiet'), {'SAFETY'}),
-                            (guest([*WORLDS, 'at +0s crash honest']), {'not running'})]:
+    anew = [*WORLDS[:-1], 'at +0s crash honest for 1ms', 'at +2ms', DONE]  # otherwise all are done before the deadline begins
+    for options, wanted in [(guest(anew), set()), (guest(WORLDS[:-1]), {'LIVENESS'}), (guest(), {'LIVENESS'}),
+                            (guest(anew, mode='quiet'), {'SAFETY'}), (guest([*anew, 'at +0s crash honest']), {'not running'})]:
         done = sim(f'{fuzz} {options}')
         verify_run(f'caveats {wanted}', done.returncode == 0 and
                    {word for word in caveats if word in done.stdout + done.stderr} == wanted, done)

@@ -55,4 +55,4 @@ main(Replica, Agreement, guest='phases', summary='One decision in three phases',
      checks={'agreement': 'honest replicas decide the same value'},
      byzantine={'tolerates': 'third', 'round': 'view',
                 'parts': {phase: {'view': 'counter', 'value': 'value'} for phase in PHASES}},
-     worlds=['cluster phases nodes=4', 'except crash power event', 'run [500ms..2s]'])
+     worlds=['cluster phases nodes=4', 'except crash power event', 'run [500ms..2s]', 'within 1s expect honest are up'])

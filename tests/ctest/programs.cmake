@@ -77,6 +77,7 @@ program_test(cli.searches simulation 5 - COMMAND ${python} tests/cli/searches.py
 program_test(cli.twins fast 5 memory COMMAND ${python} tests/cli/twins.py ${program})
 program_test(cli.depth fast 7 memory COMMAND ${python} tests/cli/depth.py ${program})
 program_test(cli.bft fast 14 memory COMMAND ${python} tests/cli/bft.py ${program})
+program_test(cli.adversary fast 10 memory COMMAND ${python} tests/cli/adversary.py ${program})
 program_test(cli.attack fast 4 memory COMMAND ${python} tests/cli/attack.py ${program})
 program_test(cli.byzantine_table fast 5 memory COMMAND ${python} tools/byzantine_table --check --program ${program})
 program_test(cli.tour fast 5 memory COMMAND tests/tools/tour.sh ${program} ${source})

@@ -48,7 +48,6 @@ BUILT_IN = {
     'no-role': READY + 'at +0s crash observer 1; at +1s',
     'no-role-at-start': 'cluster zookeeper; disk leader sync=1ms; run 1s',
     'no-seed': READY + 'fuzz crash=1..2; run 1s',
-    'no-streams': 'cluster paxos; byz all on any flood 3; run 1s',
     'no-subject': READY + 'never expect observer 1 is down',
     'no-threads': READY + 'at +0s stall-threads L; at +1s',
     'no-time': 'cluster zookeeper; fuzz seeds=1..1 crash=1..2 from=5s to=2s; run 9s',
@@ -160,6 +159,7 @@ GUESTS = {
     'too-many-messages': ('byz n1 on M delay 9s; cluster g nodes=4; every 1ms n1 go; run 100ms', {}, PACKET * 210),
     'undeclared-message': (GO, {}, [{'do': 'send', 'to': 'n2', 'message': {'type': 'OTHER'}}]),
     'unknown-tag': (GO, {}, [{'do': 'answer', 'tag': 99}]),
+    'voting-power': (GO, {'byzantine': {'power_change': 't'}}, [{'do': 'trace', 'name': 't', 'a': 1, 'text': '1,1'}]),
 }
 
 # These need more than a row. The test in that file expects the code.

@@ -366,7 +366,7 @@ START_TEST(test_random_worlds_stay_within_the_claim)
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&whole, &heap.mem);
     bytes_init(&part, &heap.mem);
-    for (ask.seed = 1; ask.seed <= 150; ask.seed++) {
+    for (ask.seed = 1; ask.seed <= 300; ask.seed++) {
         struct scenario *scenario;
 
         ask.omit = 0;
@@ -385,7 +385,7 @@ START_TEST(test_random_worlds_stay_within_the_claim)
         check_subset(&part, &whole);
     }
     ck_assert_uint_gt(colluding, 20);
-    ck_assert_uint_eq(words, (2u << SCN_BYZ_FORGET) - 1 - (1u << SCN_BYZ_SWAP));
+    ck_assert_uint_eq(words, (2u << SCN_BYZ_REUSE) - 1 - (1u << SCN_BYZ_SWAP));
     bytes_drop(&whole);
     bytes_drop(&part);
 }

@@ -53,5 +53,5 @@ static const char *const worlds[] = {DESCRIBE_WORLDS("vega"), "at +0s mark",
 
 const struct guest attack_guest = {
     DESCRIBE_GUEST,   .name = "vega",   .summary = "PBFT among validators with unequal stakes",
-    .check_count = 1, .worlds = worlds,
+    .check_count = 1, .worlds = worlds, .voting_power = "4,4,4,1,1,1,1",
 };

@@ -61,4 +61,5 @@ const struct guest attack_guest = {
     .summary = "Istanbul BFT with a set of validators that grows",
     .check_count = 1,
     .worlds = worlds,
+    .voting_power = "1,1,1,1,0/1,1,1,1,1",
 };

@@ -80,3 +80,15 @@ func TestTheDeclarationIsPassedThroughWithResigns(t *testing.T) {
 		expect(t, out.String(), test.want)
 	}
 }
+
+func TestIntReadsEveryIntegerType(t *testing.T) {
+	type height uint16
+	for _, seven := range []any{7, int8(7), int64(7), uint(7), uint64(7), height(7)} {
+		if got := (Fields{"n": seven}).Int("n"); got != 7 {
+			t.Errorf("a %T reads as %d", seven, got)
+		}
+	}
+	if got := (Fields{"n": "7"}).Int("n"); got != 0 {
+		t.Errorf("a string reads as %d", got)
+	}
+}

@@ -22,19 +22,32 @@
 // Terrarium's sdk/pipe.md describes how this package communicates with the simulator.
 package terrasim
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"reflect"
+	"strconv"
+)
 
 // Fields are the named values of a message, an operation, a trace event or the cluster's options.
 type Fields map[string]any
 
-// Int returns the named integer, or 0 if there is none.
+// Int returns the named integer, or 0 if there is none. It can have any integer type. An unsigned one above the range
+// of int64 keeps its bits, so that uint64(f.Int(name)) restores it.
 func (f Fields) Int(name string) int64 {
-	number, _ := f[name].(json.Number)
-	if number == "" {
-		return 0
+	if number, ok := f[name].(json.Number); ok {
+		if large, err := strconv.ParseUint(string(number), 10, 64); err == nil {
+			return int64(large)
+		}
+		value, _ := number.Int64()
+		return value
 	}
-	value, _ := number.Int64()
-	return value
+	switch value := reflect.ValueOf(f[name]); {
+	case value.CanInt():
+		return value.Int()
+	case value.CanUint():
+		return int64(value.Uint())
+	}
+	return 0
 }
 
 // Text returns the named string, or "" if there is none.

@@ -15,8 +15,7 @@
 
 bool finding_tells_shrunk(const struct traits *traits, const struct finding_group *group)
 {
-    return traits->runs_are_costly ||
-           (group->result != RUN_GOOD && run_story_has_attack(&group->story.attack));
+    return traits->runs_are_costly || run_story_has_attack(&group->story.attack);
 }
 
 /* Returns false if the saved file does not fail like the finding. */

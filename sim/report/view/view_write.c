@@ -229,6 +229,10 @@ static void put_claim(struct json *json, const struct run_report *report)
     json_put_u64(json, "faulty", report->claim.faulty);
     json_put_u64(json, "servers", report->claim.servers);
     json_put_u64(json, "tolerated", report->claim.made ? report->claim.tolerated : 0);
+    if (report->claim.power > 0) {
+        json_put_u64(json, "power", report->claim.power);
+        json_put_u64(json, "faulty_power", report->claim.faulty_power);
+    }
     json_put_bool(json, "expected_loss", report->lost);
     json_map_end(json);
 }

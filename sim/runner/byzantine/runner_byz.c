@@ -3,6 +3,8 @@
 #include "base/ensure.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/byzantine/runner_byz_in.h"
+#include "sim/runner/byzantine/runner_delivery.h"
+#include "sim/runner/byzantine/runner_flood.h"
 #include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/faults/runner_disk.h"
 #include "sim/runner/faults/runner_hit.h"
@@ -138,10 +140,11 @@ static void observe(struct run *run, const struct sim_event *event)
     for (uint32_t i = 0; i < run->lies->count; i++) {
         struct run_byz *lie = &run->lies->at[i];
         const struct scn_roles *who = &lie->line->pattern->who;
+        const enum scn_byz_kind kind = lie->line->lie->kind;
 
         if (scn_byz_responds(lie->line->lie) && honest && arrives && is_active(run, lie)) {
             pass_on(run, lie, event);
-        } else if (lie->line->lie->kind == SCN_BYZ_COPY &&
+        } else if ((kind == SCN_BYZ_COPY || kind == SCN_BYZ_REUSE) &&
                    (!honest || run_in(run, who, &where, event->process) ||
                     (arrives && (guest_lies(run->guest_run, event->peer) ||
                                  run_in(run, who, &where, event->peer))))) {
@@ -149,7 +152,11 @@ static void observe(struct run *run, const struct sim_event *event)
                 run_draft_begin(run, draft, event, event->bytes);
             }
             begun = true;
-            run_draft_remember(draft, run->scenario->guest, lie);
+            if (kind == SCN_BYZ_COPY) {
+                run_draft_remember(draft, run->scenario->guest, lie);
+            } else {
+                run_archive_add(run, draft);
+            }
         }
     }
 }
@@ -201,14 +208,19 @@ static bool flood(struct run *run, const struct run_byz *lie, const struct sim_e
     const size_t len = bytes->len;
     const uint64_t added_bytes = (uint64_t)lie->line->lie->value * len;
 
-    if (event->port == 0) {
-        run_noop_text(run, lie->line, "no-streams",
-                      "this behaviour works only on streams, and the message is a datagram");
+    if (lie->line->lie->path.len > 0 && !is_datagram(run, lie, event)) {
         return false;
     }
     if (mutation->extra_bytes + added_bytes > EXTRA_BYTES_MAX) {
         report_limit(run, lie);
         return false;
+    }
+    if (event->port == 0) {
+        const bool begun =
+            added_bytes > 0 && run_flood_begin(run, lie->line, event, bytes_span(bytes));
+
+        mutation->extra_bytes += begun ? added_bytes : 0;
+        return begun;
     }
     if (added_bytes == 0 || !bytes_reserve(bytes, (size_t)added_bytes)) {
         return false;
@@ -227,6 +239,9 @@ static bool alter(struct run *run, struct run_byz *lie, const struct sim_event *
 {
     const struct scn_byz *how = lie->line->lie;
 
+    if (how->kind == SCN_BYZ_REUSE) {
+        return run_draft_reuse(run, draft, how);
+    }
     if (scn_byz_edits(how)) {
         return run_draft_edit(run, draft, lie);
     }
@@ -317,6 +332,17 @@ static bool apply(struct run *run, const struct sim_event *event, uint32_t first
     return begun;
 }
 
+static void await_delivery(struct run *run, const struct sim_event *event, struct span sent)
+{
+    const struct run_mutation *mutation = run->lies->mutation;
+    const struct scn_byz *added_by = mutation->source.added_by;
+    struct run_delivered *delivered = run_delivered_of(run);
+
+    if (sent.len > 0 && (added_by != nullptr || !span_equal(sent, mutation->source.bytes))) {
+        run_delivery_await(run, event, mutation->reused ? &delivered->reused : &delivered->altered);
+    }
+}
+
 enum sim_verdict run_byz_lines(struct run *run, const struct sim_event *event)
 {
     struct run_mutation *mutation = run->lies->mutation;
@@ -326,6 +352,10 @@ enum sim_verdict run_byz_lines(struct run *run, const struct sim_event *event)
     uint32_t first = 0;
 
     ENSURE(run->lies->count > 0);
+    if (run_flood_takes(run, event)) {
+        return SIM_GO;
+    }
+    mutation->reused = false;
     mutation->source = run_attack_source_of(event, extra == NULL ? NULL : &extra->source);
     if (extra != NULL) {
         mutation->note = extra->note;
@@ -339,6 +369,7 @@ enum sim_verdict run_byz_lines(struct run *run, const struct sim_event *event)
         sent = draft->bytes.failed ? sent : bytes_span(&draft->bytes);
     }
     run_attack_note_sent(run, event, &mutation->source, sent);
+    await_delivery(run, event, sent);
     if (span_equal(sent, event->bytes)) {
         return SIM_GO;
     }
@@ -362,6 +393,9 @@ static void set_up_line(struct run *run, const struct scn_line *line)
     lie->line = line;
     for (uint32_t k = 0; k < RUN_BYZ_KEPT; k++) {
         bytes_init(&lie->kept[k].bytes, &run->bump.mem);
+    }
+    if (line->lie->kind == SCN_BYZ_REUSE && run->lies->mutation->archive == nullptr) {
+        run->lies->mutation->archive = run_archive_make(run);
     }
     if (line->pattern->who.at[0].kind == SCN_ROLE_NAME) {
         run_resolve(run, &line->pattern->who, &nowhere, NULL, &set);

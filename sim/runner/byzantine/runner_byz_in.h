@@ -67,6 +67,8 @@ struct run_mutation {
     uint64_t extra_bytes;
     struct run_alteration note;      /* of the current line */
     struct run_attack_source source; /* of the record that is being sent */
+    bool reused;                     /* a line has put older content into it */
+    struct run_archive *archive;     /* NULL without `reuse` lines */
 };
 
 struct run_lies {
@@ -90,10 +92,28 @@ void run_draft_seal(struct run *run, struct run_draft *draft);
 void run_draft_touch(struct run *run, struct run_draft *draft);
 /* Carry out `set`, `copy`, `drop`, `repeat` or `fill`. False if there was nothing to alter. */
 bool run_draft_edit(struct run *run, struct run_draft *draft, const struct run_byz *lie);
+/* Carry out a `set` that belongs to no line. */
+bool run_draft_set(struct run *run, struct run_draft *draft, const struct scn_byz *how);
+/* Make draft->text and draft->parts valid. */
+void run_draft_open(struct run_draft *draft, const struct guest *guest);
+/* Replace each part for which `writer` appends a content and returns true. False without any. */
+typedef bool run_part_writer(void *context, uint32_t index, struct bytes *out);
+bool run_draft_rewrite(struct run *run, struct run_draft *draft, run_part_writer *writer,
+                       void *context);
+/* Replace the whole text of an open draft by mutation->spare. */
+void run_draft_replace(struct run *run, struct run_draft *draft);
 /* Name draft->process as the author. */
 void run_draft_adopt(struct run *run, struct run_draft *draft);
 /* Keep the parts that a `copy` line may use later. */
 void run_draft_remember(struct run_draft *draft, const struct guest *guest, struct run_byz *lie);
+
+/* ---- signed evidence: runner_byz_reuse.c ---- */
+/* NULL when memory has run out. */
+struct run_archive *run_archive_make(struct run *run);
+/* Keep the certificates in a message that the Byzantine nodes see, or the vote that it is. */
+void run_archive_add(struct run *run, struct run_draft *draft);
+/* Carry out `reuse`. False if there is no other evidence that fits. */
+bool run_draft_reuse(struct run *run, struct run_draft *draft, const struct scn_byz *how);
 
 /* ---- single values: runner_byz_value.c ---- */
 /* Append the new content of a part whose content is `old`. False if the line cannot alter it. */

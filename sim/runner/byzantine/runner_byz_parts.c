@@ -1,6 +1,7 @@
 /* runner_byz_parts.c - alters the parts of a record, and has the guest sign the result. */
 #include "sim/runner/byzantine/runner_byz_in.h"
 
+#include "base/ensure.h"
 #include "sim/runner/runner_match.h"
 #include "sim/world/twin.h"
 
@@ -39,7 +40,7 @@ static void find_parts(struct run_draft *draft, const struct guest *guest)
     }
 }
 
-static void open_draft(struct run_draft *draft, const struct guest *guest)
+void run_draft_open(struct run_draft *draft, const struct guest *guest)
 {
     if (draft->open) {
         return;
@@ -88,7 +89,7 @@ void run_draft_seal(struct run *run, struct run_draft *draft)
 
 void run_draft_touch(struct run *run, struct run_draft *draft)
 {
-    open_draft(draft, run->scenario->guest);
+    run_draft_open(draft, run->scenario->guest);
     draft->edited = true;
 }
 
@@ -173,7 +174,7 @@ static void keep(struct run_byz *lie, struct run_shape shape, struct span conten
 
 void run_draft_remember(struct run_draft *draft, const struct guest *guest, struct run_byz *lie)
 {
-    open_draft(draft, guest);
+    run_draft_open(draft, guest);
     for (uint32_t i = 0; i < parts_count(&draft->parts); i++) {
         const struct part *part = parts_at(&draft->parts, i);
 
@@ -266,10 +267,18 @@ static bool put_list(const struct run_draft *draft, const struct scn_byz *how, u
 
 /* ---- edits ---- */
 
-static bool put_content(struct run *run, const struct run_draft *draft, const struct run_byz *lie,
-                        uint32_t index, struct bytes *out)
+struct edit {
+    struct run *run;
+    const struct run_draft *draft;
+    const struct scn_byz *how;
+    const struct run_byz *lie; /* only `copy` needs it */
+};
+
+static bool put_content(void *context, uint32_t index, struct bytes *out)
 {
-    const struct scn_byz *how = lie->line->lie;
+    const struct edit *edit = context;
+    const struct run_draft *draft = edit->draft;
+    const struct scn_byz *how = edit->how;
     const struct part *part = parts_at(&draft->parts, index);
 
     if (how->kind != SCN_BYZ_SET && how->kind != SCN_BYZ_COPY) {
@@ -279,24 +288,26 @@ static bool put_content(struct run *run, const struct run_draft *draft, const st
         return false;
     }
     if (how->kind == SCN_BYZ_COPY) {
-        return put_copy(draft, lie, index, out);
+        ENSURE(edit->lie != nullptr);
+        return put_copy(draft, edit->lie, index, out);
     }
     return (part_is_scalar(part) || how->json.len > 0) &&
-           run_byz_value(run, draft, how, content_of(draft, index), out);
+           run_byz_value(edit->run, draft, how, content_of(draft, index), out);
 }
 
-bool run_draft_edit(struct run *run, struct run_draft *draft, const struct run_byz *lie)
+bool run_draft_rewrite(struct run *run, struct run_draft *draft, run_part_writer *writer,
+                       void *context)
 {
     struct run_mutation *mutation = run->lies->mutation;
     size_t done = 0;
     bool any = false;
 
-    open_draft(draft, run->scenario->guest);
+    run_draft_open(draft, run->scenario->guest);
     bytes_clear(&mutation->spare);
     for (uint32_t i = 0; i < parts_count(&draft->parts); i++) {
         bytes_clear(&mutation->value);
         if (parts_at(&draft->parts, i)->at >= done && /* not inside a part that was replaced */
-            put_content(run, draft, lie, i, &mutation->value) &&
+            writer(context, i, &mutation->value) &&
             mutation->spare.len + mutation->value.len < EDITED_BYTES_MAX) {
             replace(run, draft, i, &done);
             any = true;
@@ -306,6 +317,24 @@ bool run_draft_edit(struct run *run, struct run_draft *draft, const struct run_b
         finish_edit(run, draft, done);
     }
     return any;
+}
+
+bool run_draft_edit(struct run *run, struct run_draft *draft, const struct run_byz *lie)
+{
+    return run_draft_rewrite(run, draft, put_content,
+                             &(struct edit){run, draft, lie->line->lie, lie});
+}
+
+bool run_draft_set(struct run *run, struct run_draft *draft, const struct scn_byz *how)
+{
+    ENSURE(how->kind == SCN_BYZ_SET);
+    return run_draft_rewrite(run, draft, put_content, &(struct edit){run, draft, how, nullptr});
+}
+
+void run_draft_replace(struct run *run, struct run_draft *draft)
+{
+    ENSURE(draft->open);
+    finish_edit(run, draft, draft->text.len);
 }
 
 /* The outermost sender that is not in a list; SIM_NONE if there is none. */

@@ -56,6 +56,10 @@ static void put_act(struct text *text, const struct scn_byz *how, const char *pa
     case SCN_BYZ_FLOOD:
         text_format(text, "floods %s with copies of %s", to, message);
         return;
+    case SCN_BYZ_REUSE:
+        text_format(text, "reuses %s %s to %s",
+                    how->path.len > 0 ? "a certificate in" : "an honest vote as", message, to);
+        return;
     case SCN_BYZ_FORGET:
         text_format(text, "loses its memory and its disk after %s to %s", message, to);
         return;
@@ -88,6 +92,12 @@ static void put_values(struct text *values, const struct scn_byz *how,
     }
 }
 
+/* `reuse` changes several parts, of which the first says little. */
+static bool has_one_change(const struct scn_byz *how)
+{
+    return scn_byz_edits(how) && how->kind != SCN_BYZ_REUSE;
+}
+
 static void say(struct run *run, const struct run_byz *lie, const struct sim_event *event)
 {
     const struct scn_byz *how = lie->line->lie;
@@ -101,7 +111,7 @@ static void say(struct run *run, const struct run_byz *lie, const struct sim_eve
     text_init(&text, buffer, sizeof(buffer));
     text_str(&text, how->also ? "sends a second message, and " : "");
     put_act(&text, how, note->path, event->record->name, to);
-    if (scn_byz_edits(how) && strlen(note->original) + strlen(note->altered) <= 60) {
+    if (has_one_change(how) && strlen(note->original) + strlen(note->altered) <= 60) {
         text_format(&text, ": %s becomes %s", note->original, note->altered);
     }
     text_str(&text, lie->told == LIE_TOLD ? " (repeats are not shown)" : "");
@@ -126,11 +136,11 @@ static void label(struct run *run, struct run_byz *lie, const struct sim_event *
 
     text_init(&text, buffer, sizeof(buffer));
     text_format(&text, "%s%s: ", how->also ? "second " : "", event->record->name);
-    if (scn_byz_edits(how) && strlen(note->original) + strlen(note->altered) <= LABEL_VALUES) {
+    if (has_one_change(how) && strlen(note->original) + strlen(note->altered) <= LABEL_VALUES) {
         text_format(&text, "%s %s becomes %s", note->path, note->original, note->altered);
     } else {
-        text_format(&text, "%s%s%s", word_of(how), scn_byz_edits(how) ? " " : "",
-                    scn_byz_edits(how) ? note->path : "");
+        text_format(&text, "%s%s%s", word_of(how), has_one_change(how) ? " " : "",
+                    has_one_change(how) ? note->path : "");
     }
     hash = hash_bytes(span_text(buffer), event->process);
     if (hash != lie->label_hash) {
@@ -139,9 +149,17 @@ static void label(struct run *run, struct run_byz *lie, const struct sim_event *
     }
 }
 
+/* True if the line presents content that was sent for another purpose. */
+static bool reuses(const struct scn_byz *how)
+{
+    return how->kind == SCN_BYZ_REUSE || how->kind == SCN_BYZ_COPY || how->kind == SCN_BYZ_REPLAY ||
+           how->kind == SCN_BYZ_FORWARD;
+}
+
 void run_byz_report(struct run *run, struct run_byz *lie, const struct sim_event *event)
 {
     lie->told++;
+    run->lies->mutation->reused |= reuses(lie->line->lie);
     run_attack_note_line(run, lie->line);
     guest_misbehaved(run->guest_run, event->process);
     run_disturb(run);

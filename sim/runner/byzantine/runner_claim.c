@@ -4,21 +4,28 @@
 #include "sim/byzantine.h"
 #include "sim/runner/builtin.h"
 #include "sim/runner/byzantine/runner_decisions.h"
+#include "sim/runner/byzantine/runner_delivery.h"
 #include "sim/runner/byzantine/runner_equivocation.h"
 #include "sim/runner/byzantine/runner_round.h"
 #include "sim/runner/byzantine/runner_twin.h"
 #include "sim/runner/evidence/runner_evidence.h"
 #include "sim/runner/runner_role.h"
+#include "sim/scenario/twins.h"
 #include "sim/support/protocol_traits.h"
+#include "sim/support/voting.h"
 #include "sim/world/faults.h"
 
 struct run_faulty {
     uint64_t misdeeds; /* calls of guest_misbehaved */
     uint64_t honest_traces;
+    struct guest_set honest_events;
     struct run_depth depth;
     int64_t lowest_round;              /* of any message of an honest server */
     struct guest_set in_rounds;        /* the honest servers that have sent one with a round */
     int64_t rounds[GUEST_PROCESS_MAX]; /* the highest of each of them */
+    struct validator_set *sets;        /* all that the run has had; none if votes are equal */
+    uint32_t set_count, set_room;
+    const struct guest_trace_event *power_change; /* NULL if the guest declares none */
 };
 RUN_STRUCT_SIZE(faulty);
 
@@ -27,6 +34,72 @@ void guest_misbehaved(struct guest_run *run, uint32_t process)
     run_add_liar(run_of(run), process);
     run_of(run)->faulty->misdeeds++;
     sim_set_expendable(run->sim, process, guest_hides(run, process));
+}
+
+/* ---- voting power ---- */
+
+static struct voting_cluster cluster_of(const struct run *run)
+{
+    return (struct voting_cluster){run->scenario->guest, run->guest_run->options,
+                                   run->server_count};
+}
+
+static void add_set(struct run *run, const struct validator_set *set)
+{
+    struct run_faulty *faulty = run->faulty;
+
+    for (uint32_t i = 0; i < faulty->set_count; i++) {
+        if (memcmp(&faulty->sets[i], set, sizeof(*set)) == 0) {
+            return;
+        }
+    }
+    if (run_reserve(run, &faulty->sets, &faulty->set_room, faulty->set_count, sizeof(*set))) {
+        faulty->sets[faulty->set_count++] = *set;
+    }
+}
+
+bool run_claim_read_power(struct run *run, struct text *why)
+{
+    const struct voting_cluster cluster = cluster_of(run);
+    struct voting voting;
+
+    if (!voting_read(&cluster, &voting, why)) {
+        return false;
+    }
+    run->faulty->power_change = scn_trace_event(cluster.guest, cluster.guest->power_change);
+    if (voting.count == 0 && run->faulty->power_change != nullptr) {
+        voting.sets[voting.count++] = voting_equal_set(&cluster);
+    }
+    for (uint32_t i = 0; i < voting.count; i++) {
+        add_set(run, &voting.sets[i]);
+    }
+    return true;
+}
+
+/* Only honest servers are believed, or a faulty one could excuse any violation. */
+static void note_power_change(struct run *run, const struct sim_event *event)
+{
+    const struct voting_cluster cluster = cluster_of(run);
+    struct validator_set set;
+    char buffer[200];
+    struct text why;
+
+    if (guest_lies(run->guest_run, event->process)) {
+        return;
+    }
+    text_init(&why, buffer, sizeof(buffer));
+    text_format(&why, "the trace event %s was ignored: ", run->faulty->power_change->name);
+    if (voting_read_set(&cluster, event->effect->bytes, &set, &why)) {
+        add_set(run, &set);
+    } else {
+        guest_warn(run->guest_run, "voting-power", span_text(buffer));
+    }
+}
+
+/* The first 64 processes, which are all that can have voting power. */
+static uint64_t faulty_bits(const struct run *run)
+{
+    return run->guest_run->liars.bits[0];
 }
 
 /* ---- faulty and honest servers ---- */
@@ -75,6 +148,9 @@ bool run_is_beyond_claim(struct run *run)
 {
     uint32_t faulty = count_faulty(run);
 
+    if (run->faulty->set_count > 0) {
+        return !voting_tolerates(run->faulty->sets, run->faulty->set_count, faulty_bits(run));
+    }
     return faulty > 0 && faulty > count_tolerated(run);
 }
 
@@ -95,12 +171,15 @@ bool run_excused(struct run *run, const char *check)
 static bool is_reached(struct run *run, int64_t round)
 {
     const struct run_faulty *faulty = run->faulty;
-    uint32_t count = 0;
+    struct guest_set there = {};
 
     for (uint32_t p = 0; p < run->server_count; p++) {
-        count += guest_set_has(&faulty->in_rounds, p) && faulty->rounds[p] >= round ? 1 : 0;
+        if (guest_set_has(&faulty->in_rounds, p) && faulty->rounds[p] >= round) {
+            guest_set_add(&there, p);
+        }
     }
-    return count > count_tolerated(run);
+    return faulty->set_count > 0 ? !voting_tolerates(faulty->sets, faulty->set_count, there.bits[0])
+                                 : guest_set_count(&there) > count_tolerated(run);
 }
 
 void run_claim_note_round(struct run *run, uint32_t process, int64_t round)
@@ -136,7 +215,13 @@ static void note_trace(struct run *run, const struct sim_event *event)
 {
     const struct effect *effect = event->effect;
 
-    run->faulty->honest_traces += guest_lies(run->guest_run, event->process) ? 0 : 1;
+    if (!guest_lies(run->guest_run, event->process)) {
+        run->faulty->honest_traces++;
+        guest_set_add(&run->faulty->honest_events, effect->id);
+    }
+    if (run->faulty->power_change != nullptr && effect->id == run->faulty->power_change->kind) {
+        note_power_change(run, event);
+    }
     if (run->options.conduct != NULL && event->process < GUEST_PROCESS_MAX) {
         uint64_t hash = hash_bytes(effect->bytes, effect->id);
 
@@ -229,9 +314,19 @@ void run_claim_report(struct run *run, struct run_claim *claim)
                                 .honest_stopped = count_honest(run, true),
                                 .misdeeds = run->faulty->misdeeds,
                                 .honest_traces = run->faulty->honest_traces,
+                                .honest_events = run->faulty->honest_events,
                                 .processes = run->guest_run->liars,
                                 .decided = run_decisions_count(run),
-                                .depth = run->faulty->depth};
+                                .depth = run->faulty->depth,
+                                .delivered = *run_delivered_of(run)};
+    if (run->faulty->set_count > 0) {
+        const struct validator_set *worst =
+            voting_worst_set(run->faulty->sets, run->faulty->set_count, faulty_bits(run));
+
+        claim->power = worst->total;
+        claim->faulty_power = voting_power_of(worst, faulty_bits(run));
+        claim->tolerated = worst->tolerated;
+    }
     for (uint32_t twin = sim_count(run->sim); twin < run->process_count; twin++) {
         claim->twins_heard = claim->twins_heard || run_twins_are_heard(run, twin);
     }
@@ -248,8 +343,12 @@ void run_claim_report(struct run *run, struct run_claim *claim)
 
 void run_put_claim(const struct run_claim *claim, struct text *text)
 {
-    text_format(text, "%u of %u servers %s faulty, and the protocol ", claim->faulty,
-                claim->servers, claim->faulty == 1 ? "is" : "are");
+    text_format(text, "%u of %u servers %s faulty", claim->faulty, claim->servers,
+                claim->faulty == 1 ? "is" : "are");
+    if (claim->power > 0) {
+        text_format(text, ", with a voting power of %u in %u", claim->faulty_power, claim->power);
+    }
+    text_str(text, ", and the protocol ");
     if (claim->made) {
         text_format(text, "tolerates %u", claim->tolerated);
     } else {

@@ -5,10 +5,12 @@
 
 #include "sim/runner/run.h"
 
+/* Read the voting power, once the servers exist. False, with the reason, if it is invalid. */
+bool run_claim_read_power(struct run *run, struct text *why);
 void run_claim_begin(struct run *run);
 /* At the end of a run, show the checks the trace events that still wait for a disk. */
 void run_claim_flush(struct run *run);
-/* True if more servers are Byzantine than the guest tolerates. Byzantine clients do not count. */
+/* True if the Byzantine servers exceed what the guest tolerates. Clients do not count. */
 bool run_is_beyond_claim(struct run *run);
 /* True if there are enough Byzantine servers to break this check. */
 bool run_excused(struct run *run, const char *check);

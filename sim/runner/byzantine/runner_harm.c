@@ -37,7 +37,8 @@ static enum run_harm harm_of_check(const struct guest *guest, const char *check)
         return RUN_HARM_DEFECT;
     }
     if ((byzantine != NULL && is_listed(byzantine->liveness, check)) ||
-        (guest->service != NULL && strcmp(check, "responsive") == 0)) {
+        (guest->service != NULL && strcmp(check, "responsive") == 0) ||
+        strcmp(check, SCN_FLOOD_CHECK) == 0) {
         return RUN_HARM_LIVENESS;
     }
     return byzantine != NULL && is_listed(byzantine->risks, check) ? RUN_HARM_RISK

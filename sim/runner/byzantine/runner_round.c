@@ -5,6 +5,7 @@
 #include "sim/runner/byzantine/runner_attack_log.h"
 #include "sim/runner/byzantine/runner_byz.h"
 #include "sim/runner/byzantine/runner_claim.h"
+#include "sim/runner/byzantine/runner_equivocation.h"
 #include "sim/runner/evidence/runner_obligations.h"
 #include "sim/runner/evidence/runner_warn.h"
 #include "sim/runner/faults/runner_fault_free.h"
@@ -122,6 +123,7 @@ static enum sim_verdict rounds_tap(void *context, struct sim *sim, const struct 
     numbered = round_of(run->scenario->guest, event, &number);
     if (numbered) {
         run_claim_note_round(run, event->process, number);
+        run_note_utterance(run, event);
     }
     for (uint32_t i = 0; i < rounds->count; i++) {
         const struct scn_round *round = rounds->at[i].line->round;

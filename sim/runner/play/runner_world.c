@@ -3,6 +3,9 @@
 
 #include "base/ensure.h"
 #include "sim/runner/byzantine/runner_byz.h"
+#include "sim/runner/byzantine/runner_claim.h"
+#include "sim/runner/byzantine/runner_flood.h"
+#include "sim/runner/byzantine/runner_reliable.h"
 #include "sim/runner/byzantine/runner_round.h"
 #include "sim/runner/byzantine/runner_twin.h"
 #include "sim/runner/evidence/runner_inspect.h"
@@ -156,11 +159,14 @@ static bool build_servers(struct run *run)
         text_str(&why, "a run has at most 256 servers and clients together");
         err = ERR_RANGE;
     }
+    if (err == ERR_OK) {
+        run->server_count = sim_count(run->sim);
+        err = run_claim_read_power(run, &why) ? ERR_OK : ERR_RANGE;
+    }
     if (err != ERR_OK) {
         run->refused = err == ERR_MEMORY ? NULL : run->scenario->cluster;
         return run_defect(run, "the cluster cannot be built", buffer);
     }
-    run->server_count = sim_count(run->sim);
     return run->server_count == run->scenario->server_count ||
            run_defect(
                run, "the guest built a different number of servers than the cluster line specifies",
@@ -458,6 +464,8 @@ bool run_set_up(struct run *run)
     run_tap_add(run);
     run_obligations_begin(run);
     run_rounds_set_up(run);
+    run_floods_set_up(run);
+    run_reliable_set_up(run);
     if (run->scenario->guest->begin != NULL) {
         run->scenario->guest->begin(run->guest_run);
     }

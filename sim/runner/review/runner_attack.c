@@ -25,5 +25,6 @@ void run_tell_attack(struct run *run, const struct run_report *report, struct ru
     attack->acted = report->claim.misdeeds > 0 || run->scenario->twin_count > 0;
     attack->incomplete = run_attack_log_of(run)->full_us <= story->at_us;
     run_tell_messages(run, story->at_us, attack);
+    run_tell_contradictions(run, story->at_us, attack);
     run_tell_partitions(run, story->at_us, attack);
 }

@@ -8,7 +8,8 @@
 
 /* Set story->attack. The story must have its time, and the world must be open. */
 void run_tell_attack(struct run *run, const struct run_report *report, struct run_story *story);
-/* Its two lists: runner_attack_messages.c and runner_attack_rounds.c. */
+/* Its lists: runner_attack_messages.c and runner_attack_rounds.c. */
+void run_tell_contradictions(struct run *run, uint64_t until_us, struct run_story_attack *attack);
 void run_tell_messages(struct run *run, uint64_t until_us, struct run_story_attack *attack);
 void run_tell_partitions(struct run *run, uint64_t until_us, struct run_story_attack *attack);
 

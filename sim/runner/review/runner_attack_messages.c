@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "sim/runner/byzantine/runner_attack_log.h"
+#include "sim/runner/byzantine/runner_equivocation.h"
 #include "sim/runner/review/runner_message.h"
 #include "sim/runner/runner_role.h"
 #include "sim/support/excerpt.h"
@@ -20,6 +21,7 @@ enum deed {
     DEED_REPLACE, /* by an earlier message, whose type is unknown */
     DEED_APPEND,  /* on a stream: a second message follows it */
     DEED_FORGET,
+    DEED_FLOOD, /* of datagrams */
 };
 
 struct row {
@@ -33,6 +35,7 @@ struct row {
     struct guest_set receivers;
     const struct row *rival; /* DEED_NONE: what the other copy has sent in its place, or NULL */
     bool is_rival;
+    bool is_own;   /* its sender is its author */
     uint32_t rank; /* the rows with the lowest ones are listed; SIM_NONE: never */
 };
 
@@ -113,6 +116,11 @@ static struct phrase phrase_of_sending(const struct rows *rows, const struct row
 {
     const struct scn_byz *added_by = row->first->source.added_by;
 
+    if (line_of(rows, row->first, SCN_BYZ_REUSE) != NULL) {
+        return (struct phrase){added_by != NULL ? "reuses signed evidence in a second"
+                                                : "reuses signed evidence in",
+                               "to", ""};
+    }
     if (added_by == NULL) {
         return (struct phrase){
             line_of(rows, row->first, SCN_BYZ_REPLAY) != NULL ? "replays an earlier" : "sends",
@@ -152,6 +160,8 @@ static struct phrase phrase_of(const struct rows *rows, const struct row *row)
                                    : ", and then an altered copy"};
     case DEED_FORGET:
         return (struct phrase){"loses its memory and its disk after", "to", ""};
+    case DEED_FLOOD:
+        return (struct phrase){"sends", "to", ", and then a flood"};
     case DEED_NONE:
     case DEED_ALTER:
         break;
@@ -206,6 +216,8 @@ static void add_row(struct rows *rows, const struct run_attack_message *message,
     row.content = hash_u64(run_message_hash(&rows->original, false), row.content);
     row.content = hash_u64(run_message_hash(&rows->altered, false), row.content);
     row.place = run_message_hash(&rows->original, true);
+    row.is_own = run_is_author(rows->run, message->from, &rows->original.parts,
+                               bytes_span(&rows->original.text), rows->original.json);
     row.sort = hash_u64(sim_original(rows->run->sim, message->from), row.sort);
     while (at > 0 && (rows->at[at - 1].content != row.content ||
                       rows->at[at - 1].first->from != message->from)) {
@@ -235,6 +247,9 @@ static void add_rows(struct rows *rows, uint64_t until_us)
         if (line_of(rows, message, SCN_BYZ_FORGET) != NULL) {
             add_row(rows, message, DEED_FORGET);
         }
+        if (!message->on_stream && line_of(rows, message, SCN_BYZ_FLOOD) != NULL) {
+            add_row(rows, message, DEED_FLOOD);
+        }
     }
 }
 
@@ -245,7 +260,7 @@ static bool are_of_twins(const struct rows *rows, const struct row *one, const s
     const struct sim *sim = rows->run->sim;
 
     return one->deed == DEED_NONE && other->deed == DEED_NONE && one->place == other->place &&
-           one->first->from != other->first->from &&
+           one->is_own && other->is_own && one->first->from != other->first->from &&
            sim_original(sim, one->first->from) == sim_original(sim, other->first->from);
 }
 
@@ -394,10 +409,20 @@ static void put_hidden_change(const struct rows *rows, const struct row *row, st
     }
 }
 
+static void put_flood(const struct scn_byz *how, struct text *text)
+{
+    text_format(text, " of %lld copies", (long long)how->value);
+    if (how->path.len > 0) {
+        text_str(text, " with a rising ");
+        excerpt_put_plain(text, how->path);
+    }
+}
+
 static void put_deed(struct rows *rows, const struct row *row, struct text *text)
 {
     const struct phrase phrase = phrase_of(rows, row);
     const struct scn_line *delay = line_of(rows, row->first, SCN_BYZ_DELAY);
+    const struct scn_line *flood = line_of(rows, row->first, SCN_BYZ_FLOOD);
 
     read_both(rows, row->first, row->deed);
     run_message_compare(&rows->original, &rows->altered, &rows->comparison);
@@ -407,6 +432,9 @@ static void put_deed(struct rows *rows, const struct row *row, struct text *text
     put_changes(&rows->comparison, VALUES_BOTH, text);
     if (row->deed == DEED_ALTER && rows->comparison.change_count == 0) {
         put_hidden_change(rows, row, text);
+    }
+    if (row->deed == DEED_FLOOD && flood != nullptr) {
+        put_flood(flood->lie, text);
     }
     if (delay != NULL && row->deed != DEED_WITHHOLD && row->deed != DEED_FORGET) {
         text_str(text, ", after holding it back for ");
@@ -440,9 +468,9 @@ void run_tell_messages(struct run *run, uint64_t until_us, struct run_story_atta
 {
     struct rows rows = {.run = run, .log = run_attack_log_of(run)};
 
-    /* A message can have a second row for `forget`. */
+    /* A message can have further rows for `forget` and `flood`. */
     if (rows.log->message_count == 0 ||
-        (rows.at = run_get(run, (size_t)2 * rows.log->message_count * sizeof(*rows.at))) == NULL) {
+        (rows.at = run_get(run, (size_t)3 * rows.log->message_count * sizeof(*rows.at))) == NULL) {
         return;
     }
     run_message_init(run, &rows.original);
@@ -454,6 +482,48 @@ void run_tell_messages(struct run *run, uint64_t until_us, struct run_story_atta
         if (is_listed(&rows, i)) {
             put_row(&rows, &rows.at[i], &attack->messages[attack->message_count++]);
             attack->other_messages--;
+        }
+    }
+}
+
+/* ---- honest servers ---- */
+
+static void put_contradiction(struct rows *rows, const struct run_utterance *pair[2],
+                              struct run_story_message *into)
+{
+    const struct sim_record record = {.name = pair[0]->type};
+    struct text text;
+
+    run_message_read(&rows->original, pair[0]->from, &record, pair[0]->bytes);
+    run_message_read(&rows->altered, pair[1]->from, &record, pair[1]->bytes);
+    run_message_compare(&rows->original, &rows->altered, &rows->comparison);
+    into->at_us = pair[1]->at_us;
+    into->change = rows->comparison.changes[0];
+    text_init(&text, into->process, sizeof(into->process));
+    text_str(&text, run_process_name(rows->run, pair[1]->from));
+    text_init(&text, into->type, sizeof(into->type));
+    text_str(&text, record.name);
+    text_init(&text, into->text, sizeof(into->text));
+    text_format(&text, "sends %s", rows->comparison.head);
+    put_changes(&rows->comparison, VALUES_ALTERED, &text);
+    text_str(&text, ", but has sent it");
+    put_changes(&rows->comparison, VALUES_ORIGINAL, &text);
+    text_str(&text, " at ");
+    put_time(pair[0]->at_us, &text);
+    excerpt_end_at_word(&text);
+}
+
+void run_tell_contradictions(struct run *run, uint64_t until_us, struct run_story_attack *attack)
+{
+    struct rows rows = {.run = run};
+    const struct run_utterance *pair[2];
+
+    run_message_init(run, &rows.original);
+    run_message_init(run, &rows.altered);
+    for (uint32_t p = 0; p < run->server_count && attack->contradiction_count < RUN_STORY_WAVERERS;
+         p++) {
+        if (!guest_lies(run->guest_run, p) && run_find_contradiction(run, p, until_us, pair)) {
+            put_contradiction(&rows, pair, &attack->contradictions[attack->contradiction_count++]);
         }
     }
 }

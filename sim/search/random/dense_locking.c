@@ -168,7 +168,11 @@ static void choose_insiders(struct episode *episode, uint32_t size)
     const uint32_t voters = size > world->faulty_count ? size - world->faulty_count : 1;
     const bool second = dense_one_in(episode->dense, 2) && random_has(world, BIT(TWIN));
 
-    episode->voters.first = random_some_of(world, episode->honest, voters);
+    episode->voters.first =
+        random_choose_voters(world, (struct voters_wanted){.among = episode->honest,
+                                                           .helpers = faulty_servers(world),
+                                                           .count = voters,
+                                                           .falls_short = size < episode->quorum});
     episode->helpers = second ? (struct twins_side){0, episode->twins}
                               : (struct twins_side){faulty_servers(world), 0};
 }

@@ -50,6 +50,8 @@ enum {
     HAS_ACTIONS = 1 << 8,
     HAS_NEXT_VERSION = 1 << 9,
     HAS_STREAMS = 1 << 10,
+    HAS_CLAIM = 1 << 11,
+    HAS_SIZES = 1 << 12, /* the memory of its servers can be measured */
 };
 
 /* The occasions for a fault. In all but the first, the caller chooses <target> and a duration. */

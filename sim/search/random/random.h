@@ -25,6 +25,13 @@ struct random_part;
 struct random_part_audit;
 struct scenario;
 
+/* Types of messages, as indexes into guest->records. */
+#define RANDOM_TYPES_MAX 64u
+struct message_order {
+    uint32_t count;
+    uint8_t types[RANDOM_TYPES_MAX];
+};
+
 struct world_options {
     const struct guest *guest;
     struct traits traits;
@@ -39,6 +46,9 @@ struct world_options {
     /* If `rounds` is not 0, the seed is the number of a schedule of twins for so many rounds, from
      * 1 to twins_count (twins_space.h). Only for random_any. */
     uint32_t first_round, rounds;
+    /* The types that servers send each other in a run without faults, as they first occur. Without
+     * any, the order of their declaration counts as that of the phases. */
+    struct message_order calm_order;
     struct random_part_audit *audit;       /* for tests of the generator; or NULL */
     bool strict;                           /* a program that exits without a reason is a finding */
     bool seeded;                           /* write the seed into the world's `fuzz` line */
@@ -65,6 +75,24 @@ struct random_purpose {
     [prefix##DAMAGE] = {IMPACT(DAMAGED) | IMPACT(SYNC_IGNORED), NULL, "no file was damaged"}, \
     [prefix##ALL] = {IMPACTS_FAULTS, NULL, "no fault had an effect"}
 
+/* For a protocol without a claim: how a Byzantine search tells what it has shown. */
+struct random_loss {
+    const char *ability; /* completes "One faulty server can"; NULL ends the table */
+    const char *checks;  /* whose violation shows it, with | between them */
+    uint32_t otherwise;  /* enum run_harm: it also stands for all other losses of this harm */
+};
+struct random_alarm {
+    const char *event; /* a trace event of an honest server; NULL ends the table */
+    const char *sign;  /* what an operator sees of it, in a few words */
+    const char *help;
+};
+struct random_losses {
+    const char *survival; /* completes "No faulty server could" */
+    const struct random_loss *losses;
+    const struct random_alarm *alarms;
+    const char *limits; /* a sentence about what the search does not try */
+};
+
 struct random_generator {
     const char *const *profiles;           /* names, ended by NULL */
     const struct random_purpose *purposes; /* by profile */
@@ -88,6 +116,7 @@ struct random_generator {
     void (*write_recovery)(const struct scenario *scenario, struct bytes *out);
     /* Returns false if these programs get no dense worlds. May be NULL. See dense_system.h. */
     bool (*describe_dense)(const struct world_options *ask, struct dense_system *system);
+    const struct random_losses *losses; /* may be NULL */
 };
 
 extern const struct random_generator random_any;
@@ -117,6 +146,8 @@ bool random_guest_asks_for_locking(const struct world_options *ask);
 uint32_t random_sheltered_servers(const struct world_options *ask);
 /* Does the profile have crashes or disk faults that are not omitted? */
 bool random_asks_for_host_faults(const struct world_options *ask);
+/* Do these worlds depend on ask->calm_order? */
+bool random_follows_phases(const struct world_options *ask);
 /* Can these worlds have twins that the generator of all guests adds? */
 bool random_wants_twins(const struct world_options *ask);
 /* The kinds `omit` and their stronger forms: `late-dup` is one of `dup`. */

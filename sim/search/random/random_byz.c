@@ -3,7 +3,8 @@
 #include "base/array.h"
 #include "sim/scenario/twins.h"
 
-#define TYPES_MAX 8u /* of messages that one tactic has separate lines for */
+#define TYPES_MAX  8u /* of messages that one tactic has separate lines for */
+#define FLOODS_MAX 2u
 
 static bool one_in(const struct tactic *tactic, uint64_t count)
 {
@@ -367,6 +368,30 @@ static void put_amnesia(const struct tactic *tactic)
     put_line(&once, tactic_choose_record(tactic, 4), "forget", 0);
 }
 
+/* Messages of future rounds or heights, or one message again and again. A victim that is cut off
+ * cannot move on, which might release what it has kept. */
+static void put_floods(struct attack *attack)
+{
+    struct world *world = attack->world;
+
+    random_part_enter(&world->draws, PART_FLOODS);
+    for (uint32_t i = 0; i < FLOODS_MAX && attack_honest(attack) != 0; i++) {
+        const struct tactic tactic = tactic_begin(attack);
+        const struct guest_record *record = tactic_choose_record(&tactic, UINT32_MAX);
+        const uint32_t victim = tactic_choose_server(&tactic, attack->victims);
+        struct target target;
+
+        tactic_put(&tactic, record, "flood ");
+        draws_put_u64(world->out, scn_flood_size(world->guest));
+        if (record != NULL && !one_in(&tactic, 4) &&
+            tactic_choose_target(&tactic, record, WANT_COUNTER, &target)) {
+            draws_put(world->out, " ");
+            draws_put(world->out, target.path);
+        }
+        tactic_put_end(&tactic, 1ull << victim);
+    }
+}
+
 /* ---- all tactics ---- */
 
 /* A message that a line makes passes only the lines below it. In this order, relayed messages can
@@ -436,6 +461,9 @@ void random_write_byz(void *context)
 
             tactics[i].put(&tactic);
         }
+    }
+    if (random_has(world, BIT(FLOOD))) {
+        put_floods(&attack);
     }
     put_silence(&attack); /* below the lines that add messages, so that it applies to those too */
     attack_end(&attack);

@@ -42,9 +42,12 @@ struct target {
 enum want {
     WANT_SCALAR,
     WANT_VALUE,       /* one that is not in a list */
+    WANT_OWN_VALUE,   /* one of the message itself */
     WANT_CONTENT,     /* a value or a counter */
     WANT_INNER_VALUE, /* in a group or a list */
     WANT_INNER_COUNTER,
+    WANT_COUNTER,  /* of the message itself */
+    WANT_EVIDENCE, /* a certificate or an embedded message that is not in a list */
     WANT_ANY,
     WANT_ELEMENT,
     WANT_SENDER,
@@ -77,8 +80,19 @@ void attack_put_servers(struct world *world, uint64_t servers);
 /* ---- random_byz_lock.c ---- */
 /* The first record with a round and a value, usually the proposal; NULL if there is none. */
 const struct guest_record *tactic_first_phase(const struct tactic *tactic);
-/* Write the partitions of PLOT_LOCK or PLOT_ECLIPSE, and aim the attack at what the plot leaves. */
+/* All types: the phases of a calm run in their order, and then the others as they are declared.
+ * `calm`, unless it is NULL, gets the former as bits. */
+struct message_order attack_order_types(struct attack *attack, uint64_t *calm);
+/* Print " on" and these types, as far as a line has room for them. */
+void attack_put_types(struct attack *attack, uint64_t types);
+/* The honest servers that a bare quorum of the Byzantine nodes and `insiders` can do without. */
+uint64_t attack_choose_late(struct attack *attack, uint64_t insiders);
+/* Write the partitions of a plot, and aim the attack at what the plot leaves. */
 void attack_write_plot(struct attack *attack);
+
+/* ---- random_byz_evidence.c ---- */
+/* Write all lines of PLOT_EVIDENCE. */
+void attack_write_evidence(struct attack *attack);
 
 static inline uint64_t attack_honest(const struct attack *attack)
 {

@@ -7,7 +7,7 @@
  * - Some servers miss one phase of a round, so that the others are a bare quorum.
  * - One of those others is not heard from a later phase on. Only it can collect that quorum.
  *
- * The order of the guest's records is taken as the order of its phases.
+ * The order of the phases is that in which a run without faults has first sent them.
  *
  * A forged message matters only while its receiver does not know better. So in other worlds, one
  * server hears only the Byzantine nodes. */
@@ -26,15 +26,56 @@ static bool is_phase(const struct tactic *tactic, uint32_t index)
            tactic_record_has(tactic, &guest->records[index], WANT_VALUE);
 }
 
+struct message_order attack_order_types(struct attack *attack, uint64_t *calm)
+{
+    const struct world *world = attack->world;
+    const struct message_order *seen = &world->ask->calm_order;
+    const struct tactic tactic = {.attack = attack, .world = attack->world};
+    struct message_order order = {};
+    uint64_t listed = 0;
+
+    for (uint32_t i = 0; i < seen->count; i++) {
+        if (is_phase(&tactic, seen->types[i])) {
+            order.types[order.count++] = seen->types[i];
+            listed |= 1ull << seen->types[i];
+        }
+    }
+    for (uint32_t type = 0; type < MIN(world->guest->record_count, RANDOM_TYPES_MAX); type++) {
+        if ((listed >> type & 1) == 0) {
+            order.types[order.count++] = (uint8_t)type;
+        }
+    }
+    if (calm != NULL) {
+        *calm = listed;
+    }
+    return order;
+}
+
+uint64_t random_types_after(struct world *world, uint64_t types)
+{
+    struct attack attack = {.world = world};
+    struct message_order order;
+    uint64_t later = 0;
+
+    bytes_init(&attack.outline.table, world->out->mem);
+    order = attack_order_types(&attack, NULL);
+    attack_end(&attack);
+    for (uint32_t i = order.count; i-- > 0 && (types >> order.types[i] & 1) == 0;) {
+        later |= 1ull << order.types[i];
+    }
+    return types == 0 ? 0 : later;
+}
+
 /* The nth phase from 0, or the last one if there are fewer; SIM_NONE if there is none. */
 static uint32_t find_phase(const struct tactic *tactic, uint64_t nth)
 {
+    const struct message_order order = attack_order_types(tactic->attack, NULL);
     uint32_t found = SIM_NONE;
     uint64_t seen = 0;
 
-    for (uint32_t i = 0; i < tactic->world->guest->record_count && seen <= nth; i++) {
-        if (is_phase(tactic, i)) {
-            found = i;
+    for (uint32_t i = 0; i < order.count && seen <= nth; i++) {
+        if (is_phase(tactic, order.types[i])) {
+            found = order.types[i];
             seen++;
         }
     }
@@ -76,6 +117,10 @@ void random_choose_plot(struct world *world)
                              !guest->streams_only && world->servers >= world->faulty_count + 3;
     uint64_t choice;
 
+    if ((world->drawn & BIT(REUSE)) != 0) {
+        world->plot = PLOT_EVIDENCE;
+        return;
+    }
     if ((world->drawn & BIT(ROUND_CUT)) == 0 || world->ask->traits.has_programs ||
         world->ask->rounds > 0) {
         return;
@@ -88,18 +133,45 @@ void random_choose_plot(struct world *world)
         world->plot = PLOT_LOCK;
     } else if (choice == 4 && exploitable && can_have_episode(world)) {
         world->plot = PLOT_EPISODE;
-    } else if (choice >= 8 && !guest->streams_only && world->servers >= world->faulty_count + 2) {
+    } else if ((choice >= 8 || (world->drawn & BIT(FLOOD)) != 0) && !guest->streams_only &&
+               world->servers >= world->faulty_count + 2) {
         world->plot = PLOT_ECLIPSE;
     }
 }
 
-static void put_types(struct world *world, uint32_t from, uint32_t count)
+void attack_put_types(struct attack *attack, uint64_t types)
 {
-    for (uint32_t i = from; i < world->guest->record_count && i < from + count; i++) {
-        draws_put(world->out, i == from ? " on " : ", ");
-        draws_put(world->out, world->guest->records[i].name);
+    const struct message_order order = attack_order_types(attack, NULL);
+    struct world *world = attack->world;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < order.count && count < SCN_ROUND_RECORDS_MAX; i++) {
+        if ((types >> order.types[i] & 1) != 0) {
+            draws_put(world->out, count++ == 0 ? " on " : ", ");
+            draws_put(world->out, world->guest->records[order.types[i]].name);
+        }
     }
-    draws_put(world->out, "\n");
+}
+
+uint64_t attack_choose_late(struct attack *attack, uint64_t insiders)
+{
+    struct world *world = attack->world;
+    const struct tactic tactic = {.attack = attack, .world = world};
+    const uint32_t quorum = (world->servers + world->tolerated) / 2 + 1;
+    const uint64_t others = attack_honest(attack) & ~insiders;
+    uint64_t late = 0;
+
+    if (world->voting.count > 0) {
+        late = others & ~random_choose_voters(
+                            world, (struct voters_wanted){.among = others,
+                                                          .helpers = attack->faulty | insiders});
+        return random_some_of(world, late, SCN_ROLES_MAX);
+    }
+    for (uint32_t i = quorum; i < world->servers && i < quorum + SCN_ROLES_MAX && late != others;
+         i++) {
+        late |= 1ull << tactic_choose_server(&tactic, others & ~late);
+    }
+    return late;
 }
 
 static void write_lock(struct attack *attack)
@@ -108,10 +180,8 @@ static void write_lock(struct attack *attack)
     struct world *world = attack->world;
     struct draws *draws = &world->draws;
     const struct tactic tactic = {.attack = attack, .world = world};
-    uint32_t quorum = (world->servers + world->tolerated) / 2 + 1;
-    uint64_t others = attack_honest(attack);
-    uint64_t late = 0;
     struct bytes *out = random_keep_if(world, BIT(ROUND_CUT));
+    uint64_t late;
     uint32_t missed;
     uint32_t hidden;
     uint32_t alone;
@@ -120,20 +190,17 @@ static void write_lock(struct attack *attack)
     attack->round = draws_one_in(draws, 6) ? 1 : 0;
     missed = find_phase(&tactic, draws_one_in(draws, 3) ? 1 : 0);
     hidden = find_phase(&tactic, last_phases[draws_below(draws, sizeof(last_phases))]);
-    alone = tactic_choose_server(&tactic, others);
-    others &= ~(1ull << alone);
-    for (uint32_t i = quorum; i < world->servers && i < quorum + SCN_ROLES_MAX && late != others;
-         i++) {
-        late |= 1ull << tactic_choose_server(&tactic, others & ~late);
-    }
-    if (missed != SIM_NONE && late != 0) {
+    alone = tactic_choose_server(&tactic, attack_honest(attack));
+    late = attack_choose_late(attack, 1ull << alone);
+    if (missed != SIM_NONE && hidden != SIM_NONE && late != 0) {
         (void)random_put_if(world, 0, "round     # cut all -> ", &attack->round);
         attack_put_servers(world, late);
-        put_types(world, missed, 1);
-        draws_put(world->out, "round     any cut ");
+        attack_put_types(attack, 1ull << missed);
+        draws_put(world->out, "\nround     any cut ");
         random_put_name(world, alone);
         draws_put(world->out, " -> all");
-        put_types(world, hidden, SCN_ROUND_RECORDS_MAX);
+        attack_put_types(attack, 1ull << hidden | random_types_after(world, 1ull << hidden));
+        draws_put(world->out, "\n");
     }
     world->out = out;
 }
@@ -160,7 +227,9 @@ void attack_write_plot(struct attack *attack)
 {
     struct world *world = attack->world;
 
-    if (world->plot == PLOT_ECLIPSE) {
+    if (world->plot == PLOT_EVIDENCE) {
+        attack_write_evidence(attack);
+    } else if (world->plot == PLOT_ECLIPSE) {
         write_eclipse(attack);
     } else if (world->plot == PLOT_LOCK) {
         write_lock(attack);

@@ -8,31 +8,36 @@
 
 /* ---- the Byzantine nodes ---- */
 
-static uint32_t tolerated(const struct world *world)
+/* Set `voting`, and `tolerated` for equal votes. A run reports an invalid voting power. */
+static void read_claim(struct world *world)
 {
     const struct guest *guest = world->guest;
     size_t size = (guest->option_count + 1) * sizeof(struct guest_value);
     struct guest_value *options =
         guest_has_claim(guest) ? mem_get_zero(world->out->mem, size) : NULL;
-    uint32_t count;
+    const struct voting_cluster cluster = {guest, options, world->scenario->server_count};
+    char buffer[200];
+    struct text why;
 
     if (options == NULL) {
-        return 0;
+        return;
     }
     scenario_cluster_values(world->scenario, options);
-    count = guest->byzantine->tolerates(options, world->scenario->server_count);
+    world->tolerated = guest->byzantine->tolerates(options, cluster.servers);
+    text_init(&why, buffer, sizeof(buffer));
+    if (!voting_read(&cluster, &world->voting, &why)) {
+        world->voting.count = 0;
+    }
     mem_put(world->out->mem, options, size);
-    return count;
 }
 
 /* Most protocols rotate their leader, beginning with one of the first servers, and a Byzantine
  * leader can do the most harm. So half of the worlds take consecutive servers from there. */
-void random_choose_faulty(struct world *world)
+static void choose_by_number(struct world *world)
 {
-    uint64_t count = tolerated(world);
+    uint64_t count = world->tolerated;
     uint64_t first;
 
-    world->tolerated = (uint32_t)count;
     random_part_enter(&world->draws, PART_FAULTY_COUNT);
     count = count == 0 ? 1 : count;
     count = draws_one_in(&world->draws, 3) ? draws_between(&world->draws, 1, count) : count;
@@ -45,6 +50,12 @@ void random_choose_faulty(struct world *world)
     for (uint32_t i = 0; first < 2 && i < world->servers; i++) {
         world->faulty[i] = (uint8_t)((first + i) % world->servers);
     }
+}
+
+void random_choose_faulty(struct world *world)
+{
+    read_claim(world);
+    (world->voting.count > 0 ? random_choose_by_power : choose_by_number)(world);
     random_choose_plot(world);
 }
 
@@ -219,12 +230,18 @@ static bool is_wanted(const struct parts *outline, const struct part *part, enum
         return part_is_scalar(part) && part->kind != GUEST_PART_FIXED;
     case WANT_VALUE:
         return part->kind == GUEST_PART_VALUE && !listed;
+    case WANT_OWN_VALUE:
+        return part->kind == GUEST_PART_VALUE && part->depth == 0;
     case WANT_CONTENT:
         return part->kind == GUEST_PART_VALUE || part->kind == GUEST_PART_COUNTER;
     case WANT_INNER_VALUE:
         return part->kind == GUEST_PART_VALUE && part->depth > 0;
     case WANT_INNER_COUNTER:
         return part->kind == GUEST_PART_COUNTER && part->depth > 0;
+    case WANT_COUNTER:
+        return part->kind == GUEST_PART_COUNTER && part->depth == 0;
+    case WANT_EVIDENCE:
+        return part_is_evidence(part) && !listed;
     case WANT_ANY:
         return part->kind != GUEST_PART_FIXED && !part_is_node(part);
     case WANT_ELEMENT:

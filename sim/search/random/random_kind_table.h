@@ -44,7 +44,12 @@ struct kind_row {
     X(AMNESIA, "amnesia", .part_of = BIT(LIE), .weight = 2)                                        \
     X(TWIN, "twin", .part_of = BIT(LIE), .weight = 10)                             \
     /* a partition of one round */                                                                 \
-    X(ROUND_CUT, "round-cut", .part_of = BIT(CUT), .apart = true)
+    X(ROUND_CUT, "round-cut", .part_of = BIT(CUT), .apart = true)                                  \
+    /* each of these has worlds of its own */                                                      \
+    X(REUSE, "reuse", .part_of = BIT(LIE), .apart = true,                                          \
+      .only_if = HAS_FIELDS | HAS_LAYOUTS | HAS_DATAGRAMS | HAS_CLAIM)                             \
+    X(FLOOD, "flood", .part_of = BIT(LIE) | BIT(REPLAY), .apart = true,                            \
+      .only_if = HAS_FIELDS | HAS_DATAGRAMS | HAS_CLAIM | HAS_SIZES)
 /* clang-format on */
 
 enum {

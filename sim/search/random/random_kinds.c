@@ -7,12 +7,16 @@
 #include "sim/scenario/twins.h"
 #include "sim/search/random/kind_words.h"
 #include "sim/search/random/random_dense.h"
+#include "sim/support/parts.h"
 
 #define SCATTERED_EVERY 4u /* of the seeds of programs that have no calm worlds */
 /* These two take the place of a mixed world in every second cycle. */
 #define LONG_CYCLE      (UINT64_C(2) * STYLE_CYCLE)
 #define TURN_CONTENTION 6u
 #define TURN_GROWTH     14u
+
+#define REUSE_ONE_IN 5u
+#define FLOOD_ONE_IN 32u /* a flood costs as much as several other worlds */
 
 const char *const random_kind_names[] = {
 #define FAULT(id, text, ...) text,
@@ -279,6 +283,13 @@ bool random_tests_locking(const struct world_options *ask)
            guest_has_claim(ask->guest) && random_base_has_condition(ask->base, "agree");
 }
 
+/* The simulator owns the allocator only of a guest in its own process. */
+static bool has_sizes(const struct world_options *ask)
+{
+    return !ask->traits.has_programs &&
+           (ask->guest->size_event != NULL || !parts_are_json(ask->guest));
+}
+
 static uint32_t offers_of(const struct world_options *ask)
 {
     const struct guest *guest = ask->guest;
@@ -293,6 +304,7 @@ static uint32_t offers_of(const struct world_options *ask)
            (actions_have(programs, PART_LEAVE) ? HAS_MEMBERSHIP : 0u) |
            (actions_have(programs, PART_ACTION) ? HAS_ACTIONS : 0u) |
            (actions_have(programs, PART_NEXT) ? HAS_NEXT_VERSION : 0u) |
+           (guest_has_claim(guest) ? HAS_CLAIM : 0u) | (has_sizes(ask) ? HAS_SIZES : 0u) |
            (guest->buggify_site_count > 0 ? HAS_BUGGIFY_SITES : 0u) |
            (random_has_own_faults(ask) ? 0u : HAS_NO_OWN_FAULTS);
 }
@@ -342,6 +354,13 @@ static kind_set possible(const struct world_options *ask)
         }
     }
     return kinds;
+}
+
+bool random_follows_phases(const struct world_options *ask)
+{
+    return random_generator_of(ask->guest) == &random_any && !ask->traits.has_programs &&
+           ask->rounds == 0 && scn_has_rounds(ask->guest) &&
+           (possible(ask) & (KINDS_LIES | BIT(ROUND_CUT))) != 0;
 }
 
 bool random_wants_twins(const struct world_options *ask)
@@ -517,6 +536,22 @@ static kind_set choose_silence(struct world *world, kind_set kinds, kind_set all
     return world->silence == SILENCE_NEVER ? 0 : BIT(WITHHOLD);
 }
 
+/* Reused evidence needs a history that any other fault would disturb, and a flood is judged by
+ * itself. Returns 0 for a world with neither. */
+static kind_set choose_speciality(struct world *world, kind_set offered)
+{
+    bool floods;
+    bool reuses;
+
+    random_part_enter(&world->draws, PART_SPECIALITY);
+    floods = draws_one_in(&world->draws, FLOOD_ONE_IN);
+    reuses = draws_one_in(&world->draws, REUSE_ONE_IN);
+    if (floods && (offered & BIT(FLOOD)) != 0) {
+        return offered & (BIT(FLOOD) | (draws_one_in(&world->draws, 3) ? 0 : BIT(ROUND_CUT)));
+    }
+    return reuses && (offered & BIT(REUSE)) != 0 ? offered & (BIT(REUSE) | BIT(ROUND_CUT)) : 0;
+}
+
 /* Some worlds have few kinds of faults, others many, and one in sixteen has none. */
 static kind_set choose_scattered(struct world *world, kind_set offered)
 {
@@ -610,14 +645,15 @@ void random_choose_kinds(struct world *world)
     struct kind_rule rules[KIND_COUNT];
     kind_set kinds;
 
-    world->order =
-        kind_order_make(first_kinds, ARRAY_COUNT(first_kinds), kinds_of_system(world->ask));
+    world->order = kind_order_make(first_kinds, ARRAY_COUNT(first_kinds),
+                                   kinds_of_system(world->ask) & ~(BIT(REUSE) | BIT(FLOOD)));
     world->form = form_of(world->ask);
     if (world->form == FORM_DENSE && random_has_calm_worlds(world->ask)) {
         world->style = choose_style(world, all & ~world->ask->omit);
     }
     if (world->form == FORM_SCATTERED) {
-        kinds = choose_scattered(world, all);
+        kinds = choose_speciality(world, all);
+        kinds = kinds != 0 ? kinds : choose_scattered(world, all);
     } else if (world->form == FORM_DENSE && random_tests_locking(world->ask)) {
         kinds = choose_for_locking(world, all);
     } else if (world->form == FORM_DENSE) { /* an omitted kind must not leave gaps in an episode */

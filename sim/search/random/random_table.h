@@ -61,11 +61,15 @@ enum {
     X(TRIGGERED_FAULTS, "triggered-faults", .items = 4)                                            \
     X(MINORITY, "minority")                                                                        \
     X(LOCK, "lock")                                                                                \
+    X(EVIDENCE, "evidence")                                                                        \
+    X(REUSE, "reuse")                                                                              \
+    X(FLOODS, "floods")                                                                            \
     X(TACTICS, "tactics", .variants = KINDS_MAX)                                                   \
     /* the kinds of faults */                                                                      \
     X(KINDS, "kinds")                                                                              \
     X(SPARSE, "sparse")                                                                            \
     X(BEHAVIOURS, "behaviours")                                                                    \
+    X(SPECIALITY, "speciality")                                                                    \
     X(PURITY, "purity")                                                                            \
     X(SILENCE, "silence")                                                                          \
     /* every form of world */                                                                      \

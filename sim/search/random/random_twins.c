@@ -150,8 +150,11 @@ static struct twins_side side_of(struct plan *plan, uint32_t count)
 {
     uint64_t twins = plan->servers.second;
     uint32_t honest = count > bits_count(twins) ? count - bits_count(twins) : 1;
-    struct twins_side side = {
-        random_some_of(plan->world, plan->servers.first & ~twins & ~plan->lone, honest), 0};
+    const struct voters_wanted wanted = {.among = plan->servers.first & ~twins & ~plan->lone,
+                                         .helpers = twins,
+                                         .count = honest,
+                                         .falls_short = count < plan->quorum};
+    struct twins_side side = {random_choose_voters(plan->world, wanted), 0};
     bool second = draws_one_in(&plan->world->draws, 2);
 
     side.first |= second ? 0 : twins;
@@ -258,15 +261,14 @@ static struct twins_side choose_lone(struct plan *plan)
     return (struct twins_side){server, 0};
 }
 
-/* Only one server completes a phase, and so decides or locks a value alone. Protocols mostly list
- * their messages in the order of the phases, so dropping its later types keeps that a secret: for
- * good, or until the next round has begun without it. */
+/* Only one server completes a phase, and so decides or locks a value alone. Dropping its later
+ * types keeps that a secret: for good, or until the next round has begun without it. */
 static void write_lone(struct plan *plan, uint64_t types)
 {
     struct world *world = plan->world;
     const struct twins_side lone = choose_lone(plan);
     const struct twins_side from_lone[] = {lone, plan->servers};
-    const uint64_t later = types == 0 ? 0 : UINT64_MAX << (63 - __builtin_clzll(types)) << 1;
+    const uint64_t later = random_types_after(world, types);
     const uint64_t secrecy = draws_below(&world->draws, 4);
     struct twins_when when = {.from_ms = plan->when.from_ms, .until_ms = world->faults_end_ms};
 

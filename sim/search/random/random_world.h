@@ -14,6 +14,7 @@
 #include "sim/search/random/random_kind_table.h"
 #include "sim/search/random/random_table.h"
 #include "sim/search/random/world_text.h"
+#include "sim/support/voting.h"
 
 #define KINDS_CRASH (BIT(CRASH) | BIT(EVENT) | BIT(POWER) | BIT(TEAR))
 #define KINDS_LINK  (BIT(CUT) | BIT(HOLD) | BIT(BREAK) | BIT(SLOW_LINK) | BIT(LATE))
@@ -21,7 +22,7 @@
 #define KINDS_MUTATION                                                                           \
     (BIT(LIE) | BIT(REPLAY) | BIT(WITHHOLD) | BIT(NOISE) | BIT(ALTER) | BIT(EQUIVOCATE) |        \
      BIT(COPY) | BIT(CERTIFICATE) | BIT(IMPERSONATE) | BIT(ECHO) | BIT(RELAY) | BIT(DUPLICATE) | \
-     BIT(LAG) | BIT(AMNESIA))
+     BIT(LAG) | BIT(AMNESIA) | BIT(REUSE) | BIT(FLOOD))
 #define KINDS_LIES     (KINDS_MUTATION | BIT(TWIN))
 #define KINDS_STRAGGLE (BIT(STRAGGLER) | BIT(LATE_COPY))
 #define KINDS_OPERATOR (BIT(ACTION) | BIT(MEMBERSHIP) | BIT(UPGRADE))
@@ -63,10 +64,11 @@ enum dense_style {
 
 /* How the partitions of a scattered world prepare the attack of its Byzantine nodes. */
 enum plot {
-    PLOT_ROUNDS,  /* they change with the round: random_twins.c */
-    PLOT_LOCK,    /* lost types of messages let one server decide alone: random_byz_lock.c */
-    PLOT_ECLIPSE, /* one server hears only the Byzantine nodes: random_byz_lock.c */
-    PLOT_EPISODE, /* they change at the first decision: dense_locking.c */
+    PLOT_ROUNDS,   /* they change with the round: random_twins.c */
+    PLOT_LOCK,     /* lost types of messages let one server decide alone: random_byz_lock.c */
+    PLOT_ECLIPSE,  /* one server hears only the Byzantine nodes: random_byz_lock.c */
+    PLOT_EPISODE,  /* they change at the first decision: dense_locking.c */
+    PLOT_EVIDENCE, /* they leave certificates that can be reused: random_byz_evidence.c */
 };
 
 /* When the Byzantine nodes stop sending, so that the honest ones must manage alone. */
@@ -102,7 +104,8 @@ struct world {
     /* The first `faulty_count` servers are Byzantine, if the world has one of KINDS_LIES. */
     uint8_t faulty[PROCESSES_MAX];
     uint32_t faulty_count;
-    uint32_t tolerated; /* by the guest's claim; 0 without one */
+    uint32_t tolerated; /* servers, by the guest's claim; 0 without one, and 1 with voting power */
+    struct voting voting;
     struct span round;  /* the text that a program prints in each round; may be empty */
     struct span leader; /* the same, when it becomes the leader; or dense_system.elected */
     bool twins_apart;   /* the twin of a program has an address of its own */
@@ -272,6 +275,20 @@ void random_choose_faulty(struct world *world);
 void random_choose_plot(struct world *world);
 /* random_byz_lock.c: the types of messages with a round and a value of their own, as bits. */
 uint64_t random_phases(struct world *world);
+/* random_byz_lock.c: the types that come after all of these in the protocol, as bits. */
+uint64_t random_types_after(struct world *world, uint64_t types);
+
+/* A side of a partition, for random_choose_voters. */
+struct voters_wanted {
+    uint64_t among;   /* the servers to choose from */
+    uint64_t helpers; /* those that are on the side anyway */
+    uint32_t count;   /* how many to choose if votes are equal */
+    bool falls_short; /* the side lacks one server for a quorum; otherwise it is a bare one */
+};
+/* random_byz_power.c */
+uint64_t random_choose_voters(struct world *world, struct voters_wanted wanted);
+/* Set `faulty` for a world with voting power. */
+void random_choose_by_power(struct world *world);
 
 /* random_byz_put.c: a time before the calm. A protocol may decide within milliseconds and then
  * rest, so half of these times are spread evenly over the orders of magnitude. */

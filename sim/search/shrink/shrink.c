@@ -811,6 +811,9 @@ static bool first_play(struct shrink *shrink, const struct scenario *scenario)
     shrink_controls_choose(shrink, scenario,
                            measured.by_check || (shrink->traits.runs_are_costly &&
                                                  !measured.missed && !measured.at_end));
+    if (measured.missed && shrink->report->claim.faulty > 0 && !shrink->traits.runs_are_costly) {
+        shrink_control_stall(shrink, scenario);
+    }
     shrink->report->frozen = measured.missed && !shrink->control && !shrink->planted;
     return true;
 }

@@ -1,10 +1,13 @@
 /* shrink_control.c - control runs, which keep a candidate from failing for a reason of its own.
  *
  * A saved finding must pass once the bug is fixed. If the original passes without its faults, or
- * without its planted bugs, every candidate must therefore do the same. */
+ * without its planted bugs, every candidate must therefore do the same. If it stalls for good, no
+ * candidate may be merely slow. */
 #include "sim/search/shrink/shrink_in.h"
 
 #include "sim/scenario/verbs.h"
+
+constexpr uint64_t PATIENCE = 10; /* so many times as long is a much longer deadline */
 
 /* Repairs do not count, since some servers never run without them. */
 static bool is_fault(const struct scn_line *line)
@@ -89,6 +92,46 @@ static bool needs_faults(struct shrink *shrink, const struct scenario *scenario,
     return !finding_is_preserved(&faultless, &shrink->signature);
 }
 
+/* The text with much longer deadlines, and a run that has room for them. */
+static struct span patient(struct shrink *shrink, const struct scenario *scenario,
+                           const struct shrink_text *text)
+{
+    struct bytes *bytes = &shrink->bytes;
+
+    bytes_clear(bytes);
+    for (uint32_t i = 0; i < text->count && i < scenario->line_count; i++) {
+        const struct scn_line *line = &scenario->lines[i];
+        struct span rest = text->lines[i];
+
+        if (line->kind == SCN_WITHIN || line->kind == SCN_RUN) {
+            const struct span head = shrink_word(rest);
+            const uint8_t *end = rest.at + rest.len;
+            const struct span time =
+                shrink_word(span_make(head.at + head.len, (size_t)(end - head.at) - head.len));
+
+            bytes_raw(bytes, rest.at, (size_t)(time.at - rest.at));
+            bytes_str(bytes, scenario_time_text((int64_t)(PATIENCE * line->time_us)).at);
+            rest = span_make(time.at + time.len, (size_t)(end - time.at) - time.len);
+        }
+        bytes_raw(bytes, rest.at, rest.len);
+        bytes_u8(bytes, '\n');
+    }
+    return bytes_span(bytes);
+}
+
+static bool stalls_for_good(struct shrink *shrink, const struct scenario *scenario,
+                            const struct shrink_text *text)
+{
+    const enum run_result result = shrink_result_of(shrink, patient(shrink, scenario, text)).result;
+
+    return run_is_failure(result) && !run_is_aborted(result);
+}
+
+void shrink_control_stall(struct shrink *shrink, const struct scenario *scenario)
+{
+    shrink->endless = stalls_for_good(shrink, scenario, &shrink->text);
+}
+
 void shrink_controls_choose(struct shrink *shrink, const struct scenario *scenario, bool by_check)
 {
     shrink->control = !by_check && needs_faults(shrink, scenario, &shrink->text);
@@ -99,7 +142,8 @@ bool shrink_controls_pass(struct shrink *shrink, const struct scenario *scenario
                           const struct shrink_text *text)
 {
     return (!shrink->control || needs_faults(shrink, scenario, text)) &&
-           (!shrink->planted || passes_unplanted(shrink, scenario, text));
+           (!shrink->planted || passes_unplanted(shrink, scenario, text)) &&
+           (!shrink->endless || stalls_for_good(shrink, scenario, text));
 }
 
 bool shrink_is_missed(const struct run_report *report)

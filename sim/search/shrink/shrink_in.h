@@ -66,6 +66,7 @@ struct shrink {
     bool must_fit; /* nor may any candidate */
     bool control;  /* candidates must not fail without their faults */
     bool planted;  /* candidates must pass without their planted bugs */
+    bool endless;  /* candidates must still fail with much longer deadlines */
     bool frozen;   /* candidates must have the same run */
     /* It failed because something had not happened at the end. A candidate that ends soon after a
      * fault would do so too, so it must be as long without faults, up to a limit. */
@@ -112,6 +113,8 @@ static inline bool shrink_is_timed(const struct scn_line *line)
 
 /* shrink_control.c. `scenario` is the parsed text. The spans are valid until the next candidate. */
 void shrink_controls_choose(struct shrink *shrink, const struct scenario *scenario, bool by_check);
+/* For an original in which faulty servers have made something miss its deadline. */
+void shrink_control_stall(struct shrink *shrink, const struct scenario *scenario);
 bool shrink_controls_pass(struct shrink *shrink, const struct scenario *scenario,
                           const struct shrink_text *text);
 struct span shrink_faultless(struct shrink *shrink, const struct scenario *scenario,

@@ -335,7 +335,7 @@ static void finding(struct campaign *campaign, const struct campaign_outcome *ou
     kind->slow = outcome->cpu_us >= SLOW_WORLD_US;
     if (settings->limits.findings != 0 && campaign->report.found >= settings->limits.findings) {
         campaign->last = kind; /* the workers must not run further worlds while it is shrunk */
-    } else {
+    } else if (!outcome->lost || !settings->brief || settings->limits.save != NULL) {
         tell_kind(campaign, kind);
     }
 }
@@ -374,6 +374,9 @@ static void print_outcome(const struct campaign *campaign, const struct campaign
     if (outcome->claim.faulty > 0 || outcome->claim.misdeeds > 0) {
         json_put_u64(&json, "faulty", outcome->claim.faulty);
         json_put_u64(&json, "tolerated", outcome->claim.tolerated);
+        if (outcome->claim.power > 0) {
+            json_put_u64(&json, "faulty_power", outcome->claim.faulty_power);
+        }
         json_put_bool(&json, "misbehaved", outcome->claim.misdeeds > 0);
     }
     if (outcome->claim.made && outcome->claim.decided.keys > 0) {
@@ -448,6 +451,7 @@ static bool take(void *context, uint64_t task, void *buffer, const char *death)
         report->probes[i] += slot->probes[i];
     }
     campaign_report_take(report, outcome, "seed", outcome->seed, &campaign->search.progress);
+    campaign_losses_take(&report->losses, &settings->ask, outcome);
     known = campaign_find_known(&settings->limits.known, outcome);
     if (settings->limits.json && !settings->quiet) {
         print_outcome(campaign, outcome, known < settings->limits.known.count);
@@ -557,7 +561,8 @@ int random_search(const struct campaign_settings *settings)
                    .known = settings->limits.known,
                    .others = &others,
                    .probes = calloc(settings->ask.guest->probe_count + 1u, sizeof(campaign_probes)),
-                   .byzantine.wanted = settings->byzantine},
+                   .byzantine.wanted = settings->byzantine,
+                   .losses.wanted = settings->brief},
         .search = search_begin("sim fuzz", &settings->limits, PROGRESS_ON_TERMINAL)};
     struct mem_heap heap;
     int result;

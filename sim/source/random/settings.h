@@ -24,6 +24,7 @@ struct campaign_settings {
     uint32_t only;                /* see CAMPAIGN_ROW_SEVERAL */
     uint64_t table;               /* so many seeds at the start of the whole range get trials */
     bool byzantine;               /* see campaign_is_byzantine */
+    bool brief;                   /* a Byzantine search gets the report of summary/losses.h */
     uint64_t first, last;
     uint64_t whole_first, whole_last; /* the range that first..last is a shard of */
     struct campaign_shard shard;

@@ -158,13 +158,16 @@ static void take_properties(const struct run_report *report, struct campaign_out
     for (uint32_t i = 0; i < report->verdict_count; i++) {
         const struct scn_line *line = report->verdicts[i].line;
         bool timed = line->kind == SCN_WITHIN || line->condition.kind == SCN_IF_MEASURE;
+        /* A condition that was true from the start needed no progress. */
+        bool idle = line->kind == SCN_WITHIN && line->condition.kind != SCN_IF_MEASURE &&
+                    report->verdicts[i].at_us <= report->verdicts[i].from_us;
 
         if (report->verdicts[i].mark == RUN_FAILED && !scn_is_lasting(line)) {
             outcome->at_end = true;
         }
         if (report->verdicts[i].mark == RUN_HELD && line->condition.kind != SCN_IF_CHECKS) {
             outcome->safety = outcome->safety || !timed;
-            outcome->liveness = outcome->liveness || timed;
+            outcome->liveness = outcome->liveness || (timed && !idle);
         }
     }
 }
@@ -264,9 +267,10 @@ static void add_locking(const struct world_options *ask, const struct run_report
 {
     const struct scn_line *agree = random_tests_locking(ask) ? decisions_line(ask->base) : NULL;
     const bool shown = report->claim.decided.lone > 0 && report->claim.misdeeds > 0 &&
-                       report->claim.faulty > 0 && report->claim.faulty <= report->claim.tolerated;
+                       report->claim.faulty > 0 && !run_claim_is_exceeded(&report->claim);
 
-    if (shown || ask->faulty > report->claim.tolerated) {
+    if (shown || ask->faulty > report->claim.tolerated ||
+        (ask->faulty > 0 && report->claim.power > 0 && run_claim_is_exceeded(&report->claim))) {
         return;
     }
     if (random_guest_asks_for_locking(ask)) {

@@ -62,7 +62,7 @@ struct campaign_outcome {
     char suspect[PAIR_WORDS_BYTES]; /* the pair that has probably caused the failure, or "" */
     struct run_claim claim;
     bool safety;       /* the checks had input, or an expectation other than a deadline held */
-    bool liveness;     /* a deadline or a bound held, or the protocol has checks of liveness */
+    bool liveness;     /* a deadline needed progress, a bound held, or there are such checks */
     uint32_t harm;     /* enum run_harm */
     uint64_t violated; /* the checks that faulty servers broke, as bits by their index */
     uint32_t only;     /* CAMPAIGN_ROW_SEVERAL, unless a trial or an exact world has replaced it */

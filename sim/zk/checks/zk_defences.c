@@ -28,13 +28,14 @@ static struct rejoins *rejoins_of(const struct zk_run *zk, uint32_t process)
 
 /* ---- exits ---- */
 
-/* A Byzantine node's message must never make another process halt. */
+/* A Byzantine node's message must never make an honest process halt. Its own flood may exhaust its
+ * own memory. */
 static void on_halt(struct zk_run *zk, const struct sim_event *event)
 {
     char buffer[ZK_WORDS_MAX];
     struct text text;
 
-    if (guest_set_count(&zk->run->liars) == 0) {
+    if (guest_set_count(&zk->run->liars) == 0 || guest_lies(zk->run, event->process)) {
         return;
     }
     text_init(&text, buffer, sizeof(buffer));

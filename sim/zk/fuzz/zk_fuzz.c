@@ -187,4 +187,5 @@ const struct random_generator zk_fuzz = {
     .write_recovery = fuzz_write_recovery,
     .describe_dense = fuzz_describe_dense,
     .behaviours = KINDS_BEHAVIOURS,
+    .losses = &zk_fuzz_losses,
 };

@@ -28,5 +28,6 @@ enum zk_fuzz_profile {
 };
 
 extern const struct random_generator zk_fuzz;
+extern const struct random_losses zk_fuzz_losses;
 
 #endif

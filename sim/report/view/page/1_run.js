@@ -13,7 +13,8 @@ const FIRST_ROWS = ['role', 'state', 'leader', 'epoch', 'term', 'view', 'height'
  * @typedef {{line: number, text: string, mark: string, at: number, why: string}} Verdict
  * @typedef {{version: number, name: string, text: string, seed: string, guest: string, result: string, end: number,
  *   events_played: number, fingerprint: string, release?: string,
- *   byzantine?: {faulty: number, servers: number, tolerated: number, expected_loss: boolean},
+ *   byzantine?: {faulty: number, servers: number, tolerated: number, expected_loss: boolean,
+ *     power?: number, faulty_power?: number},
  *   finding: null | {check: string, why: string, at: number, begin?: number, from?: number, to?: number, process: number, line: number,
  *     conflicts?: {at: number, client: string, server: string, text: string, answer: string}[]},
  *   processes: Process[], states: {name: string, colour: string}[], verdicts: Verdict[],

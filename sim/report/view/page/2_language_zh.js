@@ -77,6 +77,7 @@ const ZH_SCRIPTS = {
     'Matching events': '匹配的事件', Timeline: '时间线', 'No events.': '没有事件。', '✓ held': '✓ 成立', '✗ failed': '✗ 不成立', '… open': '… 未定',
     skipped: '已跳过', '✓ seen': '✓ 已出现', 'not seen': '未出现', 'not reached': '未执行到', Pause: '暂停', Play: '播放', Close: '关闭',
     '{0} from the request to the response': '从请求到答复共 {0}', '{0} from {1} to {2}.': '{0}，从 {1} 到 {2}。', 'seed {0}': '随机种子 {0}',
+    'Byzantine voting power: {0} of {1}, tolerated: {2}': '总投票权 {1} 中有 {0} 属于拜占庭节点，可容忍 {2}',
     'Byzantine servers: {0} of {1}, tolerated: {2}': '{1} 台服务器中有 {0} 台是拜占庭节点，可容忍 {2} 台', 'expected loss': '预料之中的失败',
     'failed check: {0}': '未通过的检查：{0}', 'Show all messages again': '重新显示全部消息', 'Follow {0} to its response': '跟踪 {0} 直到答复',
     'The link is now in the address bar.': '链接已写入地址栏。', 'Link copied.': '链接已复制。', 'This page contains no recording.': '本页没有运行记录。',

@@ -1,5 +1,6 @@
 #include "sim/source/random/summary/byzantine.h"
 
+#include "base/array.h"
 #include "base/minmax.h"
 #include "sim/byzantine.h"
 #include "sim/layers/layers.h"
@@ -56,13 +57,25 @@ void campaign_cell_add(struct campaign_cell *sum, struct campaign_cell more)
 
 static int group_order(const struct campaign_group *a, const struct campaign_group *b)
 {
-    if (a->servers != b->servers) {
-        return a->servers < b->servers ? -1 : 1;
+    const uint64_t keys[][2] = {{a->servers, b->servers},
+                                {a->power, b->power},
+                                {a->tolerated, b->tolerated},
+                                {a->faulty, b->faulty},
+                                {a->faulty_power, b->faulty_power}};
+
+    for (uint32_t i = 0; i < ARRAY_COUNT(keys); i++) {
+        if (keys[i][0] != keys[i][1]) {
+            return keys[i][0] < keys[i][1] ? -1 : 1;
+        }
     }
-    if (a->tolerated != b->tolerated) {
-        return a->tolerated < b->tolerated ? -1 : 1;
-    }
-    return a->faulty == b->faulty ? 0 : (a->faulty < b->faulty ? -1 : 1);
+    return 0;
+}
+
+static void add_delivered(struct run_delivered *sum, const struct run_delivered *more)
+{
+    sum->altered += more->altered;
+    sum->reused += more->reused;
+    sum->floods += more->floods;
 }
 
 void campaign_group_add(struct campaign_byzantine *sum, const struct campaign_group *more)
@@ -102,7 +115,8 @@ void campaign_byzantine_take(struct campaign_byzantine *sum, const struct campai
     bool tried = false;
 
     if (tested && outcome->result == RUN_GOOD && outcome->claim.faulty > 0 &&
-        outcome->claim.faulty <= outcome->claim.tolerated) {
+        !run_claim_is_exceeded(&outcome->claim)) {
+        add_delivered(&sum->delivered, &outcome->claim.delivered);
         sum->without_safety += outcome->safety ? 0 : 1;
         sum->without_liveness += outcome->liveness ? 0 : 1;
         add_round(sum, outcome->claim.depth.reached, outcome->claim.depth.highest);
@@ -116,6 +130,8 @@ void campaign_byzantine_take(struct campaign_byzantine *sum, const struct campai
                        &(struct campaign_group){.servers = outcome->claim.servers,
                                                 .faulty = outcome->claim.faulty,
                                                 .tolerated = outcome->claim.tolerated,
+                                                .power = outcome->claim.power,
+                                                .faulty_power = outcome->claim.faulty_power,
                                                 .worlds = 1,
                                                 .tested = tested ? 1 : 0,
                                                 .findings = campaign_is_finding(outcome) ? 1 : 0,
@@ -146,6 +162,7 @@ void campaign_byzantine_add(struct campaign_byzantine *sum, const struct campaig
     sum->decided.keys += more->decided.keys;
     sum->decided.lone += more->decided.lone;
     sum->lone_worlds += more->lone_worlds;
+    add_delivered(&sum->delivered, &more->delivered);
     sum->tried += more->tried;
     for (uint32_t i = 0; i < more->group_count; i++) {
         campaign_group_add(sum, &more->groups[i]);
@@ -162,6 +179,16 @@ void campaign_byzantine_add(struct campaign_byzantine *sum, const struct campaig
 
 /* ---- conclusions ---- */
 
+bool campaign_has_power(const struct campaign_byzantine *sum)
+{
+    for (uint32_t i = 0; i < sum->group_count; i++) {
+        if (sum->groups[i].power > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool campaign_has_claim(const struct campaign_byzantine *sum)
 {
     return sum->shards_claim || guest_has_claim(campaign_guest());
@@ -175,8 +202,9 @@ static struct campaign_group total(const struct campaign_byzantine *sum, bool wi
 
     for (uint32_t i = 0; i < sum->group_count; i++) {
         const struct campaign_group *group = &sum->groups[i];
+        const uint64_t weight = group->power > 0 ? group->faulty_power : group->faulty;
 
-        if (within_claim && (group->faulty == 0 || group->faulty > group->tolerated)) {
+        if (within_claim && (group->faulty == 0 || weight > group->tolerated)) {
             continue;
         }
         all.worlds += group->worlds;
@@ -326,6 +354,16 @@ static void put_locking(const struct campaign_byzantine *sum, struct text *text)
     }
 }
 
+static void put_delivered(const struct run_delivered *delivered, struct text *text)
+{
+    text_format(text, " Honest nodes received %llu altered and %llu reused messages.",
+                (llu)delivered->altered, (llu)delivered->reused);
+    if (delivered->floods > 0) {
+        text_str(text, " Their memory did not follow ");
+        put_count(text, delivered->floods, "flood.", "floods.");
+    }
+}
+
 static void put_claim_verdict(const struct campaign_byzantine *sum, struct text *text)
 {
     struct campaign_group within = total(sum, true);
@@ -339,6 +377,9 @@ static void put_claim_verdict(const struct campaign_byzantine *sum, struct text 
     put_count(text, within.tested, "world", "worlds");
     text_str(text, " with Byzantine behaviour of up to ");
     put_count(text, within.faulty, "server.", "servers.");
+    if (!layers_have(campaign_guest(), LAYER_CLUSTER) || sum->delivered.altered > 0) {
+        put_delivered(&sum->delivered, text);
+    }
     if (scn_has_rounds(campaign_guest())) {
         put_depth(sum, text);
     }
@@ -348,8 +389,13 @@ static void put_claim_verdict(const struct campaign_byzantine *sum, struct text 
                        "tested.");
     }
     if (sum->without_liveness == within.tested) {
-        text_str(text, " These worlds had no deadline, so LIVENESS may not have been tested; add a "
-                       "line such as `within 10s expect CONDITION` to the `worlds` template.");
+        text_str(text,
+                 " These worlds had no deadline, or its condition was true from the start, so "
+                 "LIVENESS may not have been tested; add a line such as `within 10s expect "
+                 "CONDITION` to the `worlds` template, with a condition that needs progress.");
+    } else if (sum->without_liveness > 0) {
+        text_str(text, " A deadline needed progress in ");
+        put_count(text, within.tested - sum->without_liveness, "world.", "worlds.");
     }
 }
 

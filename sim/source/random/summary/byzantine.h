@@ -18,6 +18,7 @@ struct campaign_cell {
 /* The worlds with the same numbers of servers, of faulty ones, and of tolerated ones. */
 struct campaign_group {
     uint64_t servers, faulty, tolerated;
+    uint64_t power, faulty_power; /* see struct run_claim */
     uint64_t worlds;
     uint64_t tested; /* a Byzantine node misbehaved, and something was checked */
     uint64_t findings, losses;
@@ -35,6 +36,7 @@ struct campaign_byzantine {
     int64_t highest_round;
     uint64_t changed_worlds; /* in which they went on to a later round */
     struct run_decided decided;
+    struct run_delivered delivered;
     uint64_t lone_worlds;                              /* with a lone decision */
     struct campaign_group groups[CAMPAIGN_GROUPS_MAX]; /* sorted */
     uint32_t group_count;
@@ -60,6 +62,7 @@ void campaign_byzantine_take(struct campaign_byzantine *sum,
 void campaign_byzantine_add(struct campaign_byzantine *sum, const struct campaign_byzantine *more);
 
 struct campaign_report;
+bool campaign_has_power(const struct campaign_byzantine *sum);
 bool campaign_has_claim(const struct campaign_byzantine *sum);
 /* True if Byzantine nodes were asked for, or if they took part and the protocol has a claim. */
 bool campaign_byzantine_applies(const struct campaign_byzantine *sum);
@@ -70,11 +73,13 @@ const char *campaign_claim_warning(const struct campaign_byzantine *sum);
 bool campaign_shows_row(const struct campaign_byzantine *sum, uint32_t row);
 bool campaign_shows_column(const struct campaign_byzantine *sum, uint32_t effect);
 /* Sentences for both the terminal and the page. */
-#define CAMPAIGN_SENTENCE_BYTES 900u
+#define CAMPAIGN_SENTENCE_BYTES 1400u
 void campaign_put_verdict(const struct campaign_report *report, struct text *text);
 void campaign_put_method(const struct campaign_byzantine *sum, struct text *text);
 
 /* ---- byzantine_table.c ---- */
+/* Print a paragraph, with `indent` before each line but the first. */
+void campaign_print_wrapped(const char *words, const char *indent);
 void campaign_byzantine_print(const struct campaign_report *report);
 /* The member "byzantine" of the summary, with a comma after it. Only a Byzantine profile or a
  * protocol with a claim has it, so that all shards of a campaign agree. */

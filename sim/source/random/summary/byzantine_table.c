@@ -16,33 +16,48 @@ typedef unsigned long long llu;
 
 /* ---- text ---- */
 
-static void print_wrapped(const char *words)
+void campaign_print_wrapped(const char *words, const char *indent)
 {
-    while (strlen(words) > TEXT_COLUMNS) {
-        size_t len = TEXT_COLUMNS;
+    const char *before = "";
 
-        while (len > 1 && words[len] != ' ') {
+    while (strlen(before) + strlen(words) > TEXT_COLUMNS) {
+        size_t len = TEXT_COLUMNS - strlen(before);
+
+        while (len > 0 && words[len] != ' ') {
             len--;
         }
-        printf("%.*s\n", (int)len, words);
+        len = len == 0 ? strcspn(words, " ") : len; /* a word that is longer than a line */
+        if (words[len] == 0) {
+            break;
+        }
+        printf("%s%.*s\n", before, (int)len, words);
         words += len + 1;
+        before = indent;
     }
-    printf("%s\n", words);
+    printf("%s%s\n", before, words);
 }
 
 static void print_groups(const struct campaign_byzantine *sum)
 {
-    printf("\nservers  faulty  tolerated    worlds    tested  findings  expected losses\n");
+    const bool has_power = campaign_has_power(sum);
+
+    printf("\nservers  faulty%s  tolerated    worlds    tested  findings  expected losses\n",
+           has_power ? "  their voting power" : "");
     for (uint32_t i = 0; i < sum->group_count; i++) {
         const struct campaign_group *group = &sum->groups[i];
         char tolerated[CELL_BYTES] = "no claim";
+        char power[CELL_BYTES] = "";
 
         if (campaign_has_claim(sum)) {
             snprintf(tolerated, sizeof(tolerated), "%llu", (llu)group->tolerated);
         }
-        printf("%7llu %7llu %10s %9llu %9llu %9llu %16llu\n", (llu)group->servers,
-               (llu)group->faulty, tolerated, (llu)group->worlds, (llu)group->tested,
-               (llu)group->findings, (llu)group->losses);
+        if (group->power > 0) {
+            snprintf(power, sizeof(power), "%llu of %llu", (llu)group->faulty_power,
+                     (llu)group->power);
+        }
+        printf("%7llu %7llu%*s %10s %9llu %9llu %9llu %16llu\n", (llu)group->servers,
+               (llu)group->faulty, has_power ? 20 : 0, power, tolerated, (llu)group->worlds,
+               (llu)group->tested, (llu)group->findings, (llu)group->losses);
     }
     printf("A world is tested if a Byzantine node misbehaved in it, and something was checked.\n");
 }
@@ -116,7 +131,7 @@ static void print_table(const struct campaign_byzantine *sum, const char *world)
     campaign_put_method(sum, &method);
     text_str(&method, " Each cell has the number of runs, and the first seed in parentheses.");
     printf("\n");
-    print_wrapped(buffer);
+    campaign_print_wrapped(buffer, "");
     printf("\n");
     print_row(sum, CAMPAIGN_ROWS);
     for (uint32_t row = 0; row < CAMPAIGN_ROWS; row++) {
@@ -156,11 +171,12 @@ void campaign_byzantine_print(const struct campaign_report *report)
     campaign_put_verdict(report, &verdict);
     printf("\n");
     if (cli_traits().messages_are_opaque) {
-        print_wrapped(
+        campaign_print_wrapped(
             "The messages of programs are opaque, so the behaviours that alter, replay or "
-            "withhold single messages do not apply.");
+            "withhold single messages do not apply.",
+            "");
     }
-    print_wrapped(buffer);
+    campaign_print_wrapped(buffer, "");
 }
 
 /* ---- JSON ---- */
@@ -175,6 +191,10 @@ static void json_groups(struct json *json, const struct campaign_byzantine *sum)
         json_put_u64(json, "servers", group->servers);
         json_put_u64(json, "faulty", group->faulty);
         json_put_u64(json, "tolerated", group->tolerated);
+        if (group->power > 0) {
+            json_put_u64(json, "power", group->power);
+            json_put_u64(json, "faulty_power", group->faulty_power);
+        }
         json_put_u64(json, "worlds", group->worlds);
         json_put_u64(json, "tested", group->tested);
         json_put_u64(json, "findings", group->findings);
@@ -238,6 +258,9 @@ void campaign_byzantine_json(struct json *json, const struct campaign_byzantine 
     json_put_u64(json, "decisions", sum->decided.keys);
     json_put_u64(json, "lone_decisions", sum->decided.lone);
     json_put_u64(json, "worlds_with_lone_decisions", sum->lone_worlds);
+    json_put_u64(json, "altered_messages", sum->delivered.altered);
+    json_put_u64(json, "reused_messages", sum->delivered.reused);
+    json_put_u64(json, "floods", sum->delivered.floods);
     json_violations(json, sum);
     json_put_u64(json, "table_worlds", sum->tried);
     json_cells(json, sum);

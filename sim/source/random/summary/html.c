@@ -349,8 +349,12 @@ static void put_groups(const struct page *page)
     for (uint32_t i = 0; i < sum->group_count; i++) {
         const struct campaign_group *group = &sum->groups[i];
 
-        fprintf(page->out, "<tr><td>%llu</td><td>%llu</td><td>", (llu)group->servers,
-                (llu)group->faulty);
+        fprintf(page->out, "<tr><td>%llu</td><td>%llu", (llu)group->servers, (llu)group->faulty);
+        if (group->power > 0) {
+            fprintf(page->out, " (voting power %llu of %llu)", (llu)group->faulty_power,
+                    (llu)group->power);
+        }
+        fputs("</td><td>", page->out);
         if (campaign_has_claim(sum)) {
             fprintf(page->out, "%llu", (llu)group->tolerated);
         } else {

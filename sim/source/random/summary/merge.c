@@ -198,14 +198,16 @@ static struct campaign_cell cell_of(const struct json_value *item)
 
 static void take_group(const struct json_value *item, struct campaign_byzantine *sum)
 {
-    campaign_group_add(sum,
-                       &(struct campaign_group){.servers = cli_json_count(item, "servers"),
-                                                .faulty = cli_json_count(item, "faulty"),
-                                                .tolerated = cli_json_count(item, "tolerated"),
-                                                .worlds = cli_json_count(item, "worlds"),
-                                                .tested = cli_json_count(item, "tested"),
-                                                .findings = cli_json_count(item, "findings"),
-                                                .losses = cli_json_count(item, "expected_losses")});
+    campaign_group_add(
+        sum, &(struct campaign_group){.servers = cli_json_count(item, "servers"),
+                                      .faulty = cli_json_count(item, "faulty"),
+                                      .tolerated = cli_json_count(item, "tolerated"),
+                                      .power = cli_json_count(item, "power"),
+                                      .faulty_power = cli_json_count(item, "faulty_power"),
+                                      .worlds = cli_json_count(item, "worlds"),
+                                      .tested = cli_json_count(item, "tested"),
+                                      .findings = cli_json_count(item, "findings"),
+                                      .losses = cli_json_count(item, "expected_losses")});
 }
 
 static void take_violation(const struct json_value *item, struct campaign_byzantine *sum)
@@ -251,6 +253,9 @@ static void take_byzantine(const struct json_value *object, struct campaign_byza
     sum->decided.keys = cli_json_count(object, "decisions");
     sum->decided.lone = cli_json_count(object, "lone_decisions");
     sum->lone_worlds = cli_json_count(object, "worlds_with_lone_decisions");
+    sum->delivered = (struct run_delivered){cli_json_count(object, "altered_messages"),
+                                            cli_json_count(object, "reused_messages"),
+                                            cli_json_count(object, "floods")};
     sum->tried = cli_json_count(object, "table_worlds");
     for (uint32_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         const struct json_value list = json_member(object, lists[i].name);
@@ -668,45 +673,60 @@ static uint64_t merge_missing(const struct merge *merge)
     return missing;
 }
 
+static int conclude(struct merge *merge, const struct campaign_settings *settings)
+{
+    struct campaign_report *sum = &merge->sum;
+
+    merge_add_new(sum, merge->interrupted);
+    sum->missing = merge_missing(merge) > 0 || sum->missing || sum->interrupted;
+    if (evidence_all(&sum->evidence, EVIDENCE_CUT_SHORT) > 0) {
+        cli_error("warning", "a shard has worlds that were cut short; see its log");
+    }
+    if (merge->skipped > 0) {
+        fprintf(cli_message(), "note: skipped %llu line%s of input other than JSON\n",
+                (unsigned long long)merge->skipped, cli_plural(merge->skipped));
+    }
+    sum->warned = sum->warned || cli_options_have_warned();
+    sum->shard = (struct campaign_shard){0};
+    if (settings->limits.json) {
+        campaign_report_json(sum);
+    } else {
+        campaign_report_print(sum, settings->probes);
+    }
+    return campaign_report_conclude(sum, settings, CLI_OK);
+}
+
 int campaign_merge(const struct campaign_settings *settings)
 {
     const size_t size = campaign_guest()->probe_count;
     void *buffer = calloc(2 * size + 1, sizeof(campaign_probes));
     campaign_probes *sums = buffer;
     struct others others = {0};
-    struct merge merge = {.sum = {.probes = sums, .others = &others},
-                          .interrupted = calloc(1, sizeof(struct campaign_report))};
+    struct merge *merge = calloc(1, sizeof(*merge)); /* the stack has room for one report only */
     int result = CLI_USAGE;
-    bool good = buffer != NULL && merge.interrupted != NULL;
+    bool good;
 
-    for (uint32_t i = 0; good && i < settings->file_count; i++) {
-        good = merge_file(&merge, settings->files[i], sums + size);
+    if (merge == NULL) {
+        free(buffer);
+        return result;
     }
-    if (good && merge.shards == 0) {
+    merge->sum.probes = sums;
+    merge->sum.others = &others;
+    merge->interrupted = calloc(1, sizeof(*merge->interrupted));
+    good = buffer != NULL && merge->interrupted != NULL;
+    for (uint32_t i = 0; good && i < settings->file_count; i++) {
+        good = merge_file(merge, settings->files[i], sums + size);
+    }
+    if (good && merge->shards == 0) {
         cli_error("sim fuzz --merge", "these files contain no summary; run the shards with --json");
     } else if (good) {
-        merge_add_new(&merge.sum, merge.interrupted);
-        merge.sum.missing = merge_missing(&merge) > 0 || merge.sum.missing || merge.sum.interrupted;
-        if (evidence_all(&merge.sum.evidence, EVIDENCE_CUT_SHORT) > 0) {
-            cli_error("warning", "a shard has worlds that were cut short; see its log");
-        }
-        if (merge.skipped > 0) {
-            fprintf(cli_message(), "note: skipped %llu line%s of input other than JSON\n",
-                    (unsigned long long)merge.skipped, cli_plural(merge.skipped));
-        }
-        merge.sum.warned = merge.sum.warned || cli_options_have_warned();
-        merge.sum.shard = (struct campaign_shard){0};
-        if (settings->limits.json) {
-            campaign_report_json(&merge.sum);
-        } else {
-            campaign_report_print(&merge.sum, settings->probes);
-        }
-        result = campaign_report_conclude(&merge.sum, settings, CLI_OK);
+        result = conclude(merge, settings);
     }
     others_drop(&others);
-    free(merge.interrupted);
-    free(merge.ranges);
-    free(merge.seen);
+    free(merge->interrupted);
+    free(merge->ranges);
+    free(merge->seen);
+    free(merge);
     free(buffer);
     return result;
 }

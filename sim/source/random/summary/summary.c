@@ -126,7 +126,7 @@ static const struct run_story *story_of(const struct finding_group *kind)
 
 void campaign_kind_print_failure(FILE *out, const struct finding_group *kind)
 {
-    if (kind->result != RUN_GOOD) {
+    if (kind->result != RUN_GOOD || kind->shrunk != NULL) {
         cli_story_print(out, story_of(kind), CLI_STORY_ALL | CLI_STORY_NO_GUESS);
     }
 }
@@ -579,7 +579,7 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
             print_others(stdout, report, &report->groups.at[i]);
         }
     }
-    print_kinds(report, true);
+    campaign_losses_apply(report) ? campaign_losses_print(report) : print_kinds(report, true);
     findings_print_known(stdout, &report->known);
     print_kinds(report, false);
     if (report->worlds == 0 && report->found > 0) {
@@ -633,7 +633,9 @@ void campaign_report_print(const struct campaign_report *report, bool probes)
         print_probes(report);
         cli_evidence_print(stdout, campaign_guest(), &report->evidence);
     }
-    campaign_byzantine_print(report);
+    if (!campaign_losses_apply(report)) {
+        campaign_byzantine_print(report);
+    }
 }
 
 /* ---- JSON ---- */

@@ -10,6 +10,7 @@
 #include "sim/programs/layer/assertions.h"
 #include "sim/source/random/settings.h"
 #include "sim/source/random/summary/byzantine.h"
+#include "sim/source/random/summary/losses.h"
 #include "sim/source/random/summary/search_effort.h"
 
 #define CAMPAIGN_FILE_BYTES  512u
@@ -37,6 +38,7 @@ struct campaign_report {
     uint64_t next;                /* the lowest seed that was not run */
     struct avoided_pairs avoided; /* those that the search has added to --avoid */
     struct campaign_byzantine byzantine;
+    struct campaign_losses losses;
     struct search_effort_report search_effort;
     bool warned;
     bool noted;    /* only the first note is printed, since most worlds would repeat it */

@@ -661,7 +661,8 @@ public final class TerrariumSim {
     private static void write(StringBuilder out, Object value) {
         if (value instanceof String) {
             writeString(out, (String) value);
-        } else if (value == null || value instanceof Long || value instanceof Integer || value instanceof Boolean) {
+        } else if (value == null || value instanceof Long || value instanceof Integer || value instanceof Short
+                || value instanceof Byte || value instanceof Boolean) {
             out.append(value);
         } else if (value instanceof Encoded) {
             out.append(((Encoded) value).text);
