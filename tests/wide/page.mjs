@@ -2,6 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { chromium } from 'playwright-core'
 import { clusterParts } from './page_cluster.mjs'
+import { factParts } from './page_facts.mjs'
 
 const place = process.argv[2], pictures = process.env.PICTURES ?? place
 mkdirSync(pictures, { recursive: true })
@@ -277,7 +278,8 @@ async function looks () {
   }
 }
 
-for (const part of [sentences, late, walk, search, lesson, textStaysText, contents, whatIf, ...clusterParts({ open, check, place, pictures }), forEverybody, large, looks]) {
+for (const part of [sentences, late, walk, search, lesson, textStaysText, contents, whatIf, ...clusterParts({ open, check, place, pictures }),
+  ...factParts({ open, check, place }), forEverybody, large, looks]) {
   // PARTS="walk search" runs only those parts.
   if (process.env.PARTS?.split(' ').includes(part.name) ?? true) {
     await part()

@@ -13,7 +13,7 @@ if [ -z "$CHROMIUM" ]; then
     exit 1
 fi
 tests/wide/fetch_playwright.sh || exit 1
-cp tests/wide/page.mjs tests/wide/page_cluster.mjs "$place/"
+cp tests/wide/page.mjs tests/wide/page_cluster.mjs tests/wide/page_facts.mjs "$place/"
 
 echo 'types:'
 "$place/node_modules/.bin/tsc" --allowJs --checkJs --noEmit --strict --target es2022 --lib es2023,dom,dom.iterable sim/report/view/page/*.js || exit 1
@@ -55,6 +55,13 @@ scenario one-way 'cluster zookeeper voters=3' 'client c1 servers=s1' 'when conne
 scenario altered 'cluster zookeeper voters=3' 'byz s3 on LEADERINFO set epoch 7 to s1' 'run 1s'
 scenario twins 'cluster paxos' 'twin p2' 'at 1ms p1 propose "blue"' 'run 100ms'
 scenario late 'cluster zookeeper voters=3' 'client c1' 'every 100ms c1 exists /' 'at 2s crash leader for 1s' 'at 30s' 'within 1s expect s1 is down'
+quick='cluster zookeeper voters=3 tick=200ms'
+scenario blink "$quick" 'when leader ready as L' 'at +100ms pause L for 50ms' 'run 2s'
+scenario freeze "$quick" 'when leader ready as L' 'at +100ms pause L for 3s' 'run 4s'
+scenario bystander "$quick" 'client c1' 'at 500ms isolate s3' 'at 700ms pause c1 for 10ms' 'at 900ms pause s1 for 5ms' 'run 4s'
+scenario unknown "$quick" 'client c1' 'at 300ms pause c1 for 10ms' 'at 400ms pause s3 for 5ms' 'at 500ms s3 hand-over' 'run 2s'
+scenario double 'cluster zookeeper voters=3 twin=1' 'run 300ms'
+view seeded scenarios/failover/after_quorum_logged.scn --seed 7
 scenario crowd 'cluster zookeeper voters=9' 'client c1' 'client c2' 'client c3' 'client c4' 'client c5' 'client c6' 'client c7' 'run 300ms'
 "$TERRARIUM" sim run -q scenarios/guests/paxos_proposer_dies.scn --view "$place/bare.json" >/dev/null
 sh sim/report/view/page/join.sh "$place/bare.json" >"$place/bare.html" # without the simulator

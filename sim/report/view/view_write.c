@@ -287,6 +287,20 @@ static void put_note(struct json *json, const struct view *view, const struct ru
     json_put_str(json_break(json), "note", buffer);
 }
 
+/* The process itself unless it is a twin. A guest may run a twin of its own, as a second server
+ * with the same identity. */
+static uint32_t original_of(const struct run *run, const struct guest_run *guest_run,
+                            uint32_t process)
+{
+    const struct guest *guest = guest_run->guest;
+
+    if (sim_is_twin(guest_run->sim, process) || guest->identity == NULL ||
+        run_process_is_client(run, process) || !guest_lies(guest_run, process)) {
+        return sim_original(guest_run->sim, process);
+    }
+    return process_by(guest_run, guest->identity(guest_run, process));
+}
+
 static void put_processes(struct json *json, const struct run *run,
                           const struct guest_run *guest_run)
 {
@@ -295,8 +309,8 @@ static void put_processes(struct json *json, const struct run *run,
         json_put_map(json, NULL);
         json_put_str(json, "name", run_process_name(run, i));
         json_put_bool(json, "client", run_process_is_client(run, i));
-        if (guest_run != NULL && sim_is_twin(guest_run->sim, i)) {
-            json_put_u64(json, "twin_of", sim_original(guest_run->sim, i));
+        if (guest_run != NULL && original_of(run, guest_run, i) != i) {
+            json_put_u64(json, "twin_of", original_of(run, guest_run, i));
         }
         json_put_flag(json, "faulty", guest_run != NULL && guest_lies(guest_run, i));
         json_map_end(json);

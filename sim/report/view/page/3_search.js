@@ -2,7 +2,7 @@
 'use strict';
 
 /**
- * @typedef {{words: string[], from: number[] | null, to: number[] | null, at: number[] | null}} Pattern
+ * @typedef {{phrase: string, words: string[], from: number[] | null, to: number[] | null, at: number[] | null}} Pattern
  * @typedef {{main: Pattern, other: Pattern | null, without: boolean, later: boolean}} Query
  */
 
@@ -24,7 +24,7 @@ function parseQuery(run, text) {
 /** @param {Run} run @param {string} text @returns {Pattern} */
 function parsePattern(run, text) {
     /** @type {Pattern} */
-    const pattern = {words: [], from: null, to: null, at: null};
+    const pattern = {phrase: text.replace(/\s+/g, ' ').replace(/[.。]$/, '').toLowerCase(), words: [], from: null, to: null, at: null};
     const parts = text.match(/"[^"]*"|\S+/g) ?? [];
     for (let i = 0; i < parts.length; i++) {
         const word = parts[i].toLowerCase(), who = processesNamed(run, parts[i + 1] ?? '');
@@ -44,7 +44,7 @@ function processesNamed(run, names) {
         .filter(process => process >= 0);
 }
 
-/** All matches, as a mark for each event and as a list. A message matches at its send event only.
+/** All matches, as a mark for each event and as a list. A message matches only once, at its send event if possible.
  * @param {Run} run @param {Query} query */
 function search(run, query) {
     const marks = new Uint8Array(run.count), found = [], fits = matcher(run, query.main);
@@ -58,12 +58,55 @@ function search(run, query) {
     return {marks, found};
 }
 
-/** @param {Run} run @param {Pattern} pattern @returns {(i: number) => boolean} */
+/** @type {WeakMap<Run, {language: Language, texts: string[], places: Int32Array}>} */
+const shownTexts = new WeakMap();
+
+/** The sentences that the page shows, in lower case, and the place of each event's among them; NONE for a change of a field.
+ * @param {Run} run */
+function sentencesOf(run) {
+    const known = shownTexts.get(run);
+    if (known?.language === language) {
+        return known;
+    }
+    const shown = {language, texts: /** @type {string[]} */ ([]), places: new Int32Array(run.count).fill(NONE)}, seen = new Map();
+    const width = run.processes.length + 1;
+    for (let i = 0; i < run.count; i++) {
+        const sent = run.kind[i] === ARRIVED ? run.a[i] : run.kind[i] === SENT ? i : NONE;
+        if (run.kind[i] === FIELD) {
+            continue;
+        }
+        // Most events are messages, and share few sentences.
+        const key = sent < 0 ? eventWords(run, i) :
+            ((run.b[sent] * width + run.who[sent] + 1) * width + run.a[sent] + 1) * 3 + (sent !== i ? 2 : Number(run.arrival[i] === Infinity));
+        if (!seen.has(key)) {
+            seen.set(key, shown.texts.push(eventWords(run, i).toLowerCase()) - 1);
+        }
+        shown.places[i] = seen.get(key);
+    }
+    shownTexts.set(run, shown);
+    return shown;
+}
+
+/** An event matches by what the recording has, or by the sentence on the screen. @param {Run} run @param {Pattern} pattern
+ * @returns {(i: number) => boolean} */
 function matcher(run, pattern) {
-    // The exact name of a message matches only that message: ACK does not match ACKEPOCH.
     const messages = new Set();
     run.kind.forEach((kind, i) => kind === SENT && messages.add(run.b[i]));
+    // The exact name of a message matches only that message: ACK does not match ACKEPOCH.
     const exact = pattern.words.map(word => run.strings.findIndex((text, n) => text === word && messages.has(n)));
+    const recorded = recordMatcher(run, pattern, exact), {texts, places} = sentencesOf(run);
+    const plain = pattern.from === null && pattern.to === null && pattern.at === null && exact.every(name => name < 0);
+    const parts = plain ? pattern.words.map(word => word.toLowerCase().replace(/[.。]$/, '')) : [pattern.phrase];
+    const isSentence = plain || pattern.words.some((word, n) => exact[n] < 0);
+    const hits = Uint8Array.from(texts, text => isSentence && parts.every(part => text.includes(part)) ? 1 : 0);
+    /** @param {number} i */
+    const fits = i => recorded(i) || run.isStop(i) && hits[places[i]] === 1;
+    return i => fits(i) && !(run.kind[i] === ARRIVED && run.a[i] >= 0 && fits(run.a[i]));
+}
+
+/** @param {Run} run @param {Pattern} pattern @param {number[]} exact for each word, the message that it names, or -1
+ * @returns {(i: number) => boolean} */
+function recordMatcher(run, pattern, exact) {
     const words = pattern.words.map(word => word.toLowerCase());
     // Each text of the run is compared once, not once for each event that has it.
     const texts = run.strings.map(text => text.toLowerCase());

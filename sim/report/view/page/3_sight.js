@@ -101,14 +101,20 @@ function lastFaults(run, time) {
     return faults;
 }
 
-/** A leader crashes, is paused or is cut off, and another server takes over. @param {Run} run @param {string} end @returns {Sight | null} */
+/** The first change of leader, with its cause if the run shows one. @param {Run} run @param {string} end @returns {Sight | null} */
 function sightOfLeaders(run, end) {
     const change = leaderChange(run);
     if (!change) {
         return null;
     }
-    const {gone, next} = change, then = next < 0 ? tr`no new leader took over` :
-        tr`${roughly(run.time[next] - run.time[gone])} later ${nameOf(run, run.who[next])} took over`;
+    const {leader, gone, next} = change, successor = next < 0 ? '' : nameOf(run, run.who[next]), again = next >= 0 && run.who[next] === leader;
+    if (gone === NONE) {
+        const at = clock(run.time[next]);
+        const words = again ? tr`${successor} was elected again at ${at}.` : tr`${successor} took over from ${nameOf(run, leader)} as leader at ${at}.`;
+        return {words: words + end, focus: next, others: [], seen: run.chain(next)};
+    }
+    const later = next < 0 ? '' : roughly(run.time[next] - run.time[gone]);
+    const then = next < 0 ? tr`no new leader took over` : again ? tr`${later} later ${successor} was elected again` : tr`${later} later ${successor} took over`;
     const what = run.kind[gone] !== STATE ? faultWords(run, gone) :
         tr`${nameOf(run, run.who[gone])}, the leader, ${howItWent(run, gone)}`;
     // The messages that led to the crash should be in view too.
@@ -123,7 +129,7 @@ function howItWent(run, gone) {
     }
     const told = run.seek(gone, -1, i => run.time[i] < run.time[gone] || run.who[i] === run.who[gone] && isFault(run, i));
     const word = run.time[told] === run.time[gone] && isFault(run, told) ? run.lineValues(told).kind : '';
-    return word === 'stop' ? tr`was stopped` : word === 'restart' ? tr`was restarted` : tr`crashed`;
+    return word === 'crash' ? tr`crashed` : word === 'stop' ? tr`was stopped` : word === 'restart' ? tr`was restarted` : tr`went down`;
 }
 
 /** A traitor that sends conflicting messages in one step. @param {Run} run @param {string} end
@@ -158,27 +164,68 @@ function listed(words) {
     return words.length < 2 ? words.join('') : tr`${words.slice(0, -1).join(', ')} and ${words[words.length - 1]}`;
 }
 
-/** @param {Run} run @returns {{gone: number, next: number} | null} `gone`: a leader's state, or a fault of the network */
-function leaderChange(run) {
-    const {states} = run.recording, leads = states.map(state => /^lead/.test(state.name));
-    let leader = NONE, gone = NONE, fault = NONE;
+/** The events in which a process begins to lead. A leader that continues after a pause begins nothing.
+ * @param {Run} run @returns {Set<number>} */
+function termBeginnings(run) {
+    const beginnings = new Set(), leading = new Set();
     for (let i = 0; i < run.count; i++) {
-        if (isFault(run, i) && !endsFault(run, i)) {
-            fault = i;
-        } else if (run.kind[i] === STATE && leads[run.a[i]]) {
-            if (gone !== NONE) {
-                return {gone, next: i};
-            }
-            if (leader !== NONE && leader !== run.who[i] && fault !== NONE) {
-                return {gone: fault, next: i};
-            }
-            leader = run.who[i];
-            fault = NONE;
-        } else if (run.kind[i] === STATE && run.away[run.a[i]] && run.who[i] === leader && gone === NONE) {
-            gone = i;
+        const state = run.kind[i] === STATE ? stateOf(run, run.a[i]) : 'paused';
+        if (/^lead/.test(state) && !leading.has(run.who[i])) {
+            beginnings.add(i);
+            leading.add(run.who[i]);
+        } else if (!/^lead/.test(state) && state !== 'paused') {
+            leading.delete(run.who[i]);
         }
     }
-    return gone === NONE ? null : {gone, next: NONE};
+    return beginnings;
+}
+
+/** At the moment to which the run has been moved: does the leader run, and reach a majority of the voters?
+ * @param {Run} run @param {number} leader @param {Set<number>} voters */
+function canLead(run, leader, voters) {
+    const reached = [...voters].filter(n => !run.away[run.states[n]] && !run.isCut(leader, n) && !run.isCut(n, leader));
+    return reached.includes(leader) && 2 * reached.length > voters.size;
+}
+
+/** The fault that has caused a change of a state or a link; NONE if there is none. @param {Run} run @param {number} changed */
+function faultBehind(run, changed) {
+    const told = run.seek(changed, -1, i => run.time[i] < run.time[changed] || isFault(run, i) && !endsFault(run, i));
+    return told < changed && run.time[told] === run.time[changed] ? told : NONE;
+}
+
+/** A fault is the cause only if it has taken the leader's majority, and if a server has left its role before that came back.
+ * @param {Run} run @returns {{leader: number, gone: number, next: number} | null} `gone`: the leader's state, a fault, or NONE */
+function leaderChange(run) {
+    const [first, next = NONE] = termBeginnings(run), voters = new Set();
+    if (first === undefined) {
+        return null;
+    }
+    const leader = run.who[first];
+    let lost = NONE, noticed = false;
+    for (let i = 0; i < (next < 0 ? run.count : next); i++) {
+        if (run.kind[i] !== STATE && run.kind[i] !== CUT) {
+            continue;
+        }
+        const state = run.kind[i] === STATE ? stateOf(run, run.a[i]) : '';
+        if (/^(lead|follow)/.test(state) && run.processes[run.who[i]].twin_of === undefined) {
+            voters.add(run.who[i]);
+        }
+        if (i <= first) {
+            continue;
+        }
+        run.moveTo(i);
+        const leads = /^lead/.test(stateOf(run, run.states[leader])), able = canLead(run, leader, voters);
+        const ledBefore = run.kind[i] === STATE && run.who[i] === leader ? /^lead/.test(stateOf(run, run.was[i])) : leads;
+        if (lost === NONE) {
+            lost = !able && ledBefore && (state === '' || run.away[run.a[i]]) ? i : NONE;
+        } else if (voters.has(run.who[i]) && state !== '' && !run.away[run.a[i]] && !/^(lead|follow)/.test(state) && !run.away[run.was[i]]) {
+            noticed = true;
+        } else if (able && leads && (!noticed || /^follow/.test(state))) {
+            [lost, noticed] = [NONE, false];
+        }
+    }
+    const gone = lost === NONE || run.kind[lost] === STATE && run.who[lost] === leader ? lost : faultBehind(run, lost);
+    return gone === NONE && next === NONE ? null : {leader, gone, next};
 }
 
 /** @param {Run} run @param {string} end @returns {Sight | null} */

@@ -56,6 +56,19 @@ function withRelease(text, release) {
     return !release || /^release[ \t]/m.test(text) ? text : addLine(text, `release   ${release}`);
 }
 
+/** A saved scenario names the seed of its run. A new `fuzz` line would also change the length of the run, so that is stated too.
+ * @param {string} text @param {string} seed @param {number} end of the run */
+function withSeed(text, seed, end) {
+    const seeds = `seeds=${seed}..${seed}`, fuzz = /^fuzz\b[^#\r\n]*/m;
+    if (!/^[1-9]\d*$/.test(seed)) {
+        return text;
+    }
+    if (fuzz.test(text)) {
+        return text.replace(fuzz, line => /\sseeds=/.test(line) ? line.replace(/seeds=\S*/, seeds) : line.replace('fuzz', `fuzz ${seeds}`));
+    }
+    return addLine(/^run[ \t]/m.test(text) ? text : addLine(text, `run       ${Math.ceil(end)}us`), `fuzz      ${seeds}`);
+}
+
 /** @typedef {{words: () => string, done: () => string, change: (text: string) => string, at?: number}} Change
  * `words` offers the change and `done` reports it. They are functions because the language can change.
  * `at` is the time of an added fault. */
@@ -130,9 +143,10 @@ function aftermathWords(run, differs) {
         return run.processes.map((process, n) => n).filter(n => leads[run.states[n]]);
     };
     const before = leadersAt(differs - 1), after = leadersAt(run.count - 1);
-    const next = run.seek(differs - 1, 1, i => run.kind[i] === STATE && leads[run.a[i]]);
+    const next = [...termBeginnings(run)].find(i => i >= differs) ?? NONE;
     if (next >= differs) {
-        parts.push(tr`${roughly(run.time[next] - run.time[differs])} later ${nameOf(run, run.who[next])} took over as leader.`);
+        const later = roughly(run.time[next] - run.time[differs]), name = nameOf(run, run.who[next]);
+        parts.push(before.includes(run.who[next]) ? tr`${later} later ${name} was elected again.` : tr`${later} later ${name} took over as leader.`);
     } else if (after.length > 0) {
         parts.push(tr`${listed(after.map(n => nameOf(run, n)))} remained the leader.`);
     }

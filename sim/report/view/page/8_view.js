@@ -94,7 +94,8 @@ class View {
         const run = this.run, now = this.look.now;
         if (byLine && this.found) {
             const place = lastUpTo(this.found, now), here = this.found[place] === now;
-            this.visit(this.found[direction > 0 ? place + 1 : here ? place - 1 : place] ?? now);
+            const next = direction > 0 ? place + 1 : here ? place - 1 : place, wraps = this.following === NONE;
+            this.visit(this.found[wraps ? (next + this.found.length) % this.found.length : next] ?? now);
         } else {
             this.visit(run.seek(now, direction, byLine ? i => run.kind[i] === SAID : i => run.isStop(i)));
         }

@@ -12,6 +12,8 @@ class Changes {
         this.simulator = null;
         /** @type {(() => string) | null} the heading of the result, in the present language */
         this.outcome = null;
+        /** The editor has text that the user has typed. A click never replaces that. */
+        this.typed = false;
     }
 
     async offer() {
@@ -40,6 +42,7 @@ class Changes {
             this.tell(() => tr`This page has no simulator, so the run cannot be changed here.`);
             return;
         }
+        const keepsEdits = this.typed &&= byId('text').value !== run.recording.text, edits = byId('text').value;
         let text = change(run.recording.text), recording = this.record(text);
         const until = at === undefined ? 0 : Math.ceil(at / 1e6) + AFTERMATH_S;
         if (recording && recording.end < (until - 5) * 1e6 && canRunLonger(text)) {
@@ -51,6 +54,10 @@ class Changes {
         } else {
             const problem = byId('played').textContent;
             this.tell(() => problem);
+        }
+        if (keepsEdits) {
+            byId('text').value = edits;
+            byId('played').textContent = tr`This text is as you typed it. It is not a part of the changed run.`;
         }
     }
 
@@ -119,8 +126,10 @@ class Changes {
 
     /** @param {string} text */
     save(text) {
-        const link = document.createElement('a'), {name, release} = this.page.first.run.recording;
-        link.href = URL.createObjectURL(new Blob([withRelease(text, release)], {type: 'text/plain'}));
+        const link = document.createElement('a'), {name, release, seed, end} = this.page.first.run.recording;
+        const known = [this.page.second, this.page.first].find(view => view?.run.recording.text === text)?.run.recording;
+        const seeded = withSeed(text, seed, (known ?? (seed !== '' && this.simulator ? this.record(text) : null))?.end ?? end);
+        link.href = URL.createObjectURL(new Blob([withRelease(seeded, release)], {type: 'text/plain'}));
         link.download = (name.split('/').pop() || 'run.scn').replace(/\.scn$/, '-changed.scn');
         link.click();
         URL.revokeObjectURL(link.href);

@@ -72,6 +72,9 @@ class Page {
         this.player.showButton();
         this.changes.tell(this.changes.outcome);
         this.choose(this.view);
+        if (this.view.found && this.view.following === NONE) {
+            this.view.find(byId('query').value);
+        }
         this.showPanels();
     }
 
@@ -253,18 +256,24 @@ class Page {
         }
     }
 
-    // ---- the address: "#at=132389&seed=7&scenario=..." ----
+    // ---- the address: "#at=132389&event=410&seed=7&step=2&scenario=..." ----
 
-    /** Put moment, seed and a changed scenario into the address. */
+    /** Put the moment, the seed, the step of a lesson and the scenario of a changed run into the address. */
     async link() {
-        const text = byId('text').value, {recording} = this.first.run;
+        const {recording} = this.first.run;
         const lang = new URLSearchParams(location.hash.slice(1)).get('lang');
         const parts = [`at=${Math.round(this.view.time)}`];
+        if (this.view.look.now >= 0) {
+            parts.push(`event=${this.view.look.now}`);
+        }
         if (recording.seed !== '') {
             parts.push(`seed=${recording.seed}`);
         }
-        if (text !== recording.text) {
-            parts.push(`scenario=${await packText(text)}`);
+        if (this.lesson) {
+            parts.push(`step=${this.lesson.step + 1}`);
+        }
+        if (this.second) {
+            parts.push(...this.view === this.first ? ['run=original'] : [], `scenario=${await packText(this.second.run.recording.text)}`);
         }
         if (lang) {
             parts.push(`lang=${lang}`);
@@ -274,10 +283,17 @@ class Page {
         await navigator.clipboard?.writeText(location.href).then(() => byId('linked').textContent = tr`Link copied.`, () => undefined);
     }
 
+    /** Many events have the same time, so the link has the event's number. That is used only if it fits the time. */
     readAddress() {
-        const at = new URLSearchParams(location.hash.slice(1)).get('at');
-        if (at !== null && /^\d+$/.test(at) && this.view.run.count > 0) {
-            this.view.visit(lastStop(this.view.run, Number(at), NONE));
+        const address = new URLSearchParams(location.hash.slice(1));
+        const [at, event, step] = ['at', 'event', 'step'].map(name => /^\d+$/.test(address.get(name) ?? '') ? Number(address.get(name)) : NaN);
+        if (step > 0 && !(this.second && address.has('scenario'))) {
+            this.lesson?.go(step - 1);
+        }
+        const view = address.get('run') === 'original' || !address.has('scenario') ? this.first : this.second ?? this.first;
+        if (at >= 0 && view.run.count > 0) {
+            const last = lastStop(view.run, at, NONE);
+            view.visit(view.run.time[event] === view.run.time[last] ? event : last, event >= 0 ? at : undefined);
         }
     }
 
@@ -328,6 +344,7 @@ class Page {
         Object.entries(buttons).forEach(([id, press]) => byId(id).addEventListener('click', press));
         document.addEventListener('keydown', event => this.key(event));
         byId('time').addEventListener('input', () => this.view.visit(this.view.picture.eventAt(Number(byId('time').value))));
+        byId('text').addEventListener('input', () => this.changes.typed = true);
         byId('query').addEventListener('input', () => this.view.find(byId('query').value));
         byId('search').addEventListener('submit', (/** @type {Event} */ event) => {
             event.preventDefault();
