@@ -48,6 +48,10 @@ for file in "$ZOOCFGDIR/zookeeper-env.sh" "$ZOOCFGDIR/java.env"; do
 done
 ZOOCFG=${ZOOCFG:-zoo.cfg}
 case "$ZOOCFG" in */*) ;; *) ZOOCFG=$ZOOCFGDIR/$ZOOCFG ;; esac
+# The container's entry point writes the file there if ZOO_CONF_DIR is read-only.
+if [ "$ZOOCFG" = "${ZOO_CONF_DIR:-}/zoo.cfg" ] && [ ! -f "$ZOOCFG" ] && [ -f "${ZOO_DATA_DIR:-}/generated/zoo.cfg" ]; then
+    ZOOCFG=$ZOO_DATA_DIR/generated/zoo.cfg
+fi
 
 if [ -z "$ZOO_LOG_DIR" ]; then # in the source tree, or the package's log directory
     ZOO_LOG_DIR=$ZOOBINDIR/../logs

@@ -11,12 +11,23 @@ mkdir -p "$data" "$datalog"
 
 # Files in volumes may belong to root or to another image's user. With `docker run --user`, their owner is not changed. As in the
 # official image, the groups stay as they are, and so do the files in /conf, which are often mounted from the host.
-if [ "$(id -u)" = 0 ] && [ "${1:-}" = zkServer.sh ]; then
-    as_server=(setpriv --reuid zookeeper --regid zookeeper --init-groups)
+as_server=(setpriv --reuid zookeeper --regid zookeeper --init-groups)
+if [ "$(id -u)" = 0 ] && [ "${1:-}" = zkServer.sh ] && ! "${as_server[@]}" true; then
+    echo 'entrypoint.sh: staying root, because this container may not change its user. Give it one: --user 1000' >&2
+elif [ "$(id -u)" = 0 ] && [ "${1:-}" = zkServer.sh ]; then
     mkdir -p "${ZOO_LOG_DIR:-/logs}" || true
     find "$data" "$datalog" "${ZOO_LOG_DIR:-/logs}" ! -user zookeeper -exec chown -h zookeeper {} + || true # a mount may be read-only
     if [ ! -f "$conf/zoo.cfg" ] && ! "${as_server[@]}" test -w "$conf"; then chown zookeeper "$conf" || true; fi
     exec "${as_server[@]}" "$0" "$@"
+fi
+
+# With a read-only root, or as another user, only the volumes can be written. The file then outlives its container, so each
+# start generates it again. zkEnv.sh finds it there.
+generated=$conf/zoo.cfg
+if [ ! -f "$generated" ] && [ ! -w "$conf" ]; then
+    generated=$data/generated/zoo.cfg
+    mkdir -p "$data/generated"
+    rm -f "$generated"
 fi
 
 # zkServer.sh reads ZOOCFGDIR, in which a user may have mounted another configuration.
@@ -50,7 +61,7 @@ java_properties() (
     . zkEnv.sh >/dev/null && zk_java_options "$SERVER_JVMFLAGS $JVMFLAGS"
 )
 
-if [ ! -f "$conf/zoo.cfg" ]; then
+if [ ! -f "$generated" ]; then
     servers=${ZOO_SERVERS:-server.1=localhost:2888:3888;2181}
     [[ $servers != \"*\" ]] || servers=${servers:1:-1}
     extra=$(ZOO_CFG_EXTRA=${ZOO_CFG_EXTRA:-} extra_lines)
@@ -62,7 +73,7 @@ if [ ! -f "$conf/zoo.cfg" ]; then
     default() { # KEY VALUE of Terrarium's, unless the user sets the key anywhere: a line of zoo.cfg would override a flag
         grep -qE "^(--set=|-Dzookeeper\.|zookeeper\.)?$1[=:]" <<<"$flags"$'\n'"$extra" || setting "$1" "$2"
     }
-    (umask o= && rm -f "$conf/zoo.cfg.new" && : >"$conf/zoo.cfg.new") # ZOO_CFG_EXTRA may have passwords
+    (umask o= && rm -f "$generated.new" && : >"$generated.new") # ZOO_CFG_EXTRA may have passwords
     {
         setting dataDir "$data"
         setting dataLogDir "$datalog"
@@ -91,14 +102,17 @@ if [ ! -f "$conf/zoo.cfg" ]; then
             setting clientPort "${ZOO_PORT:-2181}"
         fi
         [ -z "$extra" ] || printf '%s\n' "$extra"
-    } >"$conf/zoo.cfg.new"
+    } >"$generated.new"
     # The file is written only once, so a kill or a power loss must not leave a part of it.
-    sync "$conf/zoo.cfg.new"
-    mv -T "$conf/zoo.cfg.new" "$conf/zoo.cfg"
+    sync "$generated.new"
+    mv -T "$generated.new" "$generated"
 fi
 # A mounted file that does not mention the admin port would keep it on loopback, where no readiness check reaches it.
 # shellcheck disable=SC2031 # java_properties is meant to change nothing here
-if [[ ${1:-} = *zkServer.sh ]] && ! { cat "$ZOOCFGDIR/${ZOOCFG:-zoo.cfg}" && echo && java_properties; } 2>/dev/null |
+config=$ZOOCFGDIR/${ZOOCFG:-zoo.cfg}
+[ -f "$config" ] || config=$generated
+# shellcheck disable=SC2031
+if [[ ${1:-} = *zkServer.sh ]] && ! { cat "$config" && echo && java_properties; } 2>/dev/null |
     grep -qE '^[^#!]*(admin\.(enableServer|serverAddress|needClientAuth)|terrarium\.adminRemote)'; then
     export SERVER_JVMFLAGS="-Dzookeeper.terrarium.adminRemote=ruok ${SERVER_JVMFLAGS:-}"
 fi

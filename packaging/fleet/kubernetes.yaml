@@ -32,7 +32,11 @@ spec:
                   # The job name ends with its scheduled time in minutes, so all pods compute the same day.
                   first=$((${JOB_NAME##*-} / 1440 * 1000000000 + 1))
                   terrarium sim fuzz --profile "$PROFILE" --seeds "$first..$((first + WORLDS - 1))" \
-                      --shard "$JOB_COMPLETION_INDEX/$SHARDS" --budget "$BUDGET" --jobs "$JOBS" --json --quiet
+                      --shard "$JOB_COMPLETION_INDEX/$SHARDS" --budget "$BUDGET" --jobs "$JOBS" --json --quiet &
+                  # Kubernetes signals only this shell. After SIGTERM, the search prints its summary, so wait for it again.
+                  search=$!
+                  trap 'kill -TERM $search; wait $search; exit 143' TERM
+                  wait $search
                   code=$?
                   # A finding is a result. The pod fails if its input is invalid, or if the program cannot start or is killed.
                   if [ $code = 2 ] || [ $code -ge 126 ]; then exit $code; fi

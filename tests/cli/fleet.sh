@@ -93,4 +93,18 @@ exit 130
 END
 chmod +x "$work/cancels"
 expect_output 130 summary env TERRARIUM="$work/cancels" sh "$source/packaging/fleet/slurm.sh"
+# The pod's shell passes SIGTERM on.
+mkdir "$work/bin"
+cat >"$work/bin/terrarium" <<'END'
+#!/bin/sh
+trap 'echo summary; exit 130' TERM
+for _ in $(seq 600); do # until the shell has its trap
+    ! grep -q '^SigCgt:.*[4-7c-f]...$' /proc/$PPID/status || break
+    sleep 0.05
+done
+kill $PPID
+for _ in $(seq 600); do sleep 0.05; done
+END
+chmod +x "$work/bin/terrarium"
+expect_output 143 summary env PATH="$work/bin:$PATH" sh "$work/pod.sh"
 exit $failed

@@ -66,6 +66,9 @@ terrarium bench write --hosts 127.0.0.1:2191,127.0.0.1:2192,127.0.0.1:2193 --sec
 for id in 1 2 3; do zkServer.sh --config /srv/$id stop; done
 terrarium bench write --servers 3 --seconds 1
 terrarium log /srv/2/version-2/log.* | grep /greeting' || fail 'the ensemble, the shell or bench does not work'
+run '[ ! -e /bin/kill ]' || fail 'procps is installed, so the reload shows nothing'
+run 'systemctl start terrarium && systemctl reload terrarium && systemctl is-active terrarium && systemctl stop terrarium' ||
+    fail 'the unit cannot be reloaded'
 expect_output 2 'install the package terrarium$' run 'terrarium sim list' || exit 1
 
 has_simulator() {
