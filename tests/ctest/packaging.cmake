@@ -32,6 +32,11 @@ terrarium_test(systems.debian12 systems 300 NEEDS build.package COMMAND tests/pa
 terrarium_test(systems.debian13 systems 800 COMMAND tests/packaging/debian13.sh)
 terrarium_test(systems.first_steps systems 900 COMMAND tools/bare_debian 13)
 
+terrarium_test(build.image setup 300 COMMAND ${python} tests/packaging/build_image.py)
+terrarium_test(containers.image containers 40 SERVERS NEEDS build.image COMMAND ${python} tests/packaging/containers.py)
+terrarium_test(containers.memory containers 70 NEEDS build.image COMMAND ${python} tests/packaging/memory_limit.py)
+terrarium_test(containers.chart containers 200 SERVERS NEEDS build.image COMMAND ${python} tests/packaging/chart.py)
+
 # Installing and packaging write files in the build directory, such as the systemd units for the prefix.
 set_property(TEST install.prefix install.library install.released_guests sdk.released_guests sdk.packages
              APPEND PROPERTY RESOURCE_LOCK build)
