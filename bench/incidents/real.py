@@ -3,8 +3,8 @@
 
 usage: real.py TERRARIUM FOLDER FAULT,FAULT... [RELEASE]
 
-Each FAULT hits the leader of that time, and is `freeze`, `kill` or `stop`. RELEASE is that of Apache;
-the default is Terrarium. The servers' files stay in FOLDER/files/. It needs kazoo.
+Each FAULT hits the leader of that time, and is `freeze`, `kill` or `stop`. RELEASE is one of Apache 3.5,
+3.9 or 3.10; the default is Terrarium. The servers' files stay in FOLDER/files/. It needs kazoo.
 """
 
 import contextlib

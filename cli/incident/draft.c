@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
+constexpr int64_t ELECTED_MS = 3000;  /* a client now gets the first server of its list */
 constexpr int64_t READY_MS = 4000;    /* the clients have their sessions */
 constexpr int64_t EARLIEST_MS = 6000; /* of a fault that began before the episode */
 constexpr int64_t WRITE_INTERVAL_MIN_MS = 500;
@@ -122,11 +123,13 @@ static void put_cluster(struct draft *draft)
 static void put_first_leader(struct draft *draft, const struct goal *goal)
 {
     const uint32_t leader = number_of(draft->incident, goal->term->leader);
+    const int64_t epoch = MIN(MAX(goal->term->epoch - 1, 0), INT32_MAX / 2);
 
     if (leader != 0) {
-        put_heading(draft, "The longest transaction log wins the first election.");
-        put(draft, "history all zxid=1");
-        put(draft, "history s%u zxid=2", leader);
+        put_heading(draft,
+                    "The longest transaction log wins the first election, for the next epoch.");
+        put(draft, "history all epoch=%" PRId64 " zxid=1", epoch);
+        put(draft, "history s%u epoch=%" PRId64 " zxid=2", leader, epoch);
     }
 }
 
@@ -193,9 +196,9 @@ static void put_client(struct draft *draft, const struct goal *goal, const char 
     const int64_t start_ms = start_of(draft, session);
     const int64_t ready_ms = MAX(start_ms + 1, READY_MS);
 
-    put(draft, "client c%u timeout=%s servers=%s%s%s", goal->client,
+    put(draft, "client c%u timeout=%s servers=%s start=%s", goal->client,
         duration(plan_timeout_ms(draft->incident, session)).at, servers,
-        start_ms > 0 ? " start=" : "", start_ms > 0 ? duration(start_ms).at : "");
+        duration(MAX(start_ms, ELECTED_MS)).at);
     if (session->ephemerals > 0) {
         put(draft, "at %s c%u create /c%u-$n -e times=%" PRId64, duration(ready_ms).at,
             goal->client, goal->client, MIN(session->ephemerals, EPHEMERALS_MAX));
@@ -234,8 +237,8 @@ static void put_expiry(struct draft *draft, struct goal *goal)
     if (cause != nullptr) {
         snprintf(server, sizeof server, "s%u", number_of(draft->incident, cause->server));
         put(draft,
-            "# Assumption: its client could use only %s. List more servers to see whether that "
-            "helps.",
+            "# Assumption: its client could use only %s. Add others after it to see whether "
+            "that helps.",
             server);
         put_client(draft, goal, server);
     } else {

@@ -8,7 +8,7 @@ constexpr int64_t EPISODE_GAP_MS = 300'000; /* events that are further apart are
 constexpr int64_t EPISODE_MAX_MS = 1'800'000;
 constexpr uint32_t EPISODE_EVENTS_MAX = 400;
 constexpr int64_t AFTERMATH_MS = 120'000; /* in which an expiry still belongs to an episode */
-constexpr uint32_t EXPIRIES_MAX = 150;
+constexpr uint32_t EXPIRIES_MAX = 50;     /* the simulator needs about 2 MB for each client */
 constexpr uint32_t SURVIVORS_MAX = 10;
 constexpr int64_t RECONNECT_MS = 3000;
 

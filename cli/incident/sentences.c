@@ -206,7 +206,7 @@ void report_entry_text(const struct incident *incident, const struct entry *entr
         text_str(out, " hands over its leadership");
         return;
     case ENTRY_SILENCE:
-        text_format(out, " logs its first line for %s",
+        text_format(out, " logs again; its previous line is %s old",
                     report_duration(sign->quiet_to_ms - sign->quiet_from_ms).at);
         return;
     case ENTRY_GAP:
@@ -253,7 +253,7 @@ void report_goal_text(const struct incident *incident, const struct goal *goal, 
         put_clock(out, observed_ms);
     }
     if (observed_ms != INCIDENT_NEVER && goal->is_reproduced) {
-        text_str(out, goal->kind == GOAL_EXPIRY ? "; in the replay, it is gone everywhere at "
+        text_str(out, goal->kind == GOAL_EXPIRY ? "; in the replay, no later than "
                                                 : "; in the replay, at ");
         put_clock(out, goal->replay_ms);
     }

@@ -204,6 +204,10 @@ static void add_notes(struct incident *incident, const struct report *report)
                 incident,
                 "A time with ~ comes from a clock that could not be compared with the others.");
         }
+        if (entry->kind == ENTRY_EXPIRY && entry->session->host == 0) {
+            incident_note(incident, "The logs lack the client's address for some expired sessions. "
+                                    "Search your clients' logs for their ids.");
+        }
         if (is_change && incident_covers(incident, report->plan->from_ms, report->plan->to_ms) &&
             entry->ms >= report->plan->from_ms && !has_cause(incident, entry->term)) {
             incident_note(incident, "The files show no cause for the change of leader at %s.",

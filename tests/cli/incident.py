@@ -105,7 +105,7 @@ def its_draft_runs_and_has_no_secret(program: str) -> None:
     expect('the inputs', contents(), before)
     draft = Path('draft.scn').read_text(encoding='utf-8')
     expect('secrets', re.findall('hunter2|private', draft), [])
-    call(program, 'sim', 'run', 'draft.scn')
+    expect_text('the epochs', call(program, 'sim', 'run', 'draft.scn'), 's2 +becomes the leader of epoch 2')
     Path('better.scn').write_text(
         draft.replace('timeout=2s servers=s3', 'timeout=10s servers=s3,s1,s2'), encoding='utf-8'
     )
