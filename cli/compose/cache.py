@@ -28,6 +28,26 @@ def root(digest: str) -> Path:
     return folder() / digest.replace(':', '-')
 
 
+def make_folder() -> None:
+    """Images have set-user-ID programs, which other users of this machine must not reach."""
+    folder().mkdir(mode=0o700, parents=True, exist_ok=True)
+
+
+def recall_config(engine_id: str) -> bytes | None:
+    """An engine shows the raw configuration only as a part of the whole image, which takes long to read."""
+    try:
+        return (folder() / f'id-{engine_id}.json').read_bytes()
+    except FileNotFoundError:
+        return None
+
+
+def remember_config(engine_id: str, config: bytes) -> None:
+    make_folder()
+    temporary = folder() / f'id-{engine_id}.{os.getpid()}'
+    temporary.write_bytes(config)
+    temporary.replace(temporary.with_suffix('.json'))
+
+
 @functools.cache
 def namespace() -> list[str]:
     if os.geteuid() == 0:
@@ -90,8 +110,7 @@ def add(name: str, source: str, digest: str, config: bytes) -> None:
     need_tools('skopeo', 'umoci')
     if ':' in str(folder()):
         raise Refusal(f'skopeo cannot write to {folder()}; set XDG_CACHE_HOME to a path without a colon')
-    # Images have set-user-ID programs, which other users of this machine must not reach.
-    folder().mkdir(mode=0o700, parents=True, exist_ok=True)
+    make_folder()
     partial = folder() / 'partial'
     with open(folder() / 'lock', 'w') as lock:
         try:

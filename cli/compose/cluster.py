@@ -35,6 +35,7 @@ class Cluster:
     workload: str  # a kind of service, ENTRYPOINTS or HTTP
     possible_jobs: list[str]  # services
     front: Front | None
+    rivals: list[str]  # services that would be equally good nodes
 
 
 def is_usable(name: str, is_client: bool) -> bool:
@@ -55,7 +56,12 @@ def choose_names(services: list[str], clients: list[str]) -> dict[str, str]:
     return names
 
 
-def choose_nodes(hosts: list[Host], wanted: list[str], front: Front | None) -> list[str]:
+def rank_replicas(hosts: list[Host]) -> tuple[int, bool, int]:
+    return len(hosts), not hosts[0].has_commands, len(hosts[0].mounts.disks)
+
+
+def choose_nodes(hosts: list[Host], wanted: list[str], front: Front | None) -> tuple[list[str], list[str]]:
+    """Returns the nodes and their rivals."""
     lasting = [host for host in hosts if not host.once]
     if not lasting:
         raise Refusal('no service keeps running, so there is nothing to test')
@@ -64,16 +70,17 @@ def choose_nodes(hosts: list[Host], wanted: list[str], front: Front | None) -> l
             raise Refusal(f'--nodes: "{name}" is no service that keeps running; expected some of: '
                           f'{",".join(host.service for host in lasting)}')
     if wanted:
-        return list(dict.fromkeys(wanted))
+        return list(dict.fromkeys(wanted)), []
     replicas: dict[str, list[Host]] = {}
     for host in [host for host in lasting if not host.excludes_faults] or lasting:
         replicas.setdefault(host.kind, []).append(host)
-    largest = max(replicas.values(), key=lambda them: (len(them), not them[0].has_commands, len(them[0].mounts.disks)))
+    largest = max(replicas.values(), key=rank_replicas)
     names = [host.service for host in largest]
     # A replicated system may come with a console.
     if front and (front.is_own or front.services[0] in names or len(names) < REPLICATED_MIN):
-        return front.services
-    return names
+        return front.services, front.rivals
+    return names, [host.service for them in replicas.values() for host in them
+                   if them is not largest and rank_replicas(them) == rank_replicas(largest)]
 
 
 def choose_workload(hosts: list[Host], wanted: str | None, has_front: bool) -> str:
@@ -99,7 +106,7 @@ def find_possible_jobs(hosts: list[Host], nodes: list[str]) -> list[str]:
 
 
 def arrange(hosts: list[Host], wanted_nodes: list[str], wanted_workload: str | None, front: Front | None) -> Cluster:
-    nodes = choose_nodes(hosts, wanted_nodes, front)
+    nodes, rivals = choose_nodes(hosts, wanted_nodes, front)
     front = front if front and front.services[0] in nodes else None
     workload = choose_workload(hosts, wanted_workload, front is not None)
     rest = sorted((host for host in hosts if host.service not in nodes), key=lambda host: host.once)
@@ -114,4 +121,12 @@ def arrange(hosts: list[Host], wanted_nodes: list[str], wanted_workload: str | N
     return Cluster(hosts, names, nodes=[names[name] for name in nodes],
                    others=[names[host.service] for host in rest if host.service not in clients],
                    clients=[names[name] for name in clients], workload=workload,
-                   possible_jobs=find_possible_jobs(hosts, nodes), front=front)
+                   possible_jobs=find_possible_jobs(hosts, nodes), front=front, rivals=rivals)
+
+
+def refuse_tie(cluster: Cluster) -> None:
+    """Test templates and entrypoints choose their own targets. Any other workload reaches only the nodes."""
+    if cluster.rivals and cluster.workload not in ('tests', ENTRYPOINTS):
+        chosen = [service for service, name in cluster.names.items() if name in cluster.nodes]
+        raise Refusal('cannot tell which service should receive the requests of the workload; choose it with --nodes, '
+                      f'from: {", ".join(sorted(chosen + cluster.rivals))}')

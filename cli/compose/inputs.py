@@ -144,7 +144,11 @@ def refresh_without_compose(how: Recipe, project: Path) -> list[str]:
 def find_changed_images(requests: list[images.Request]) -> list[str]:
     changes = []
     for request in requests:
-        found = images.find_local_digest(request)
+        try:
+            found = images.find_local_digest(request)
+        except Refusal as refusal:
+            note(f'{refusal}\n  the tests use the recorded image, so a newer one would go unnoticed')
+            continue
         if found is None and not request.pulled:
             note(f'cannot find the image {request.name} on this machine, so a newer one would go unnoticed')
         elif found not in (None, request.digest):

@@ -114,6 +114,7 @@ def create(options: argparse.Namespace) -> None:
     reader = inputs.make_reader(how, folder.resolve())
     app = select_services(how, reader, options, folder.resolve())
     result = convert(how, app, options)
+    cluster.refuse_tie(result)
     files = {**project.list_files(name, result, Path(options.starters)), **list_mounted(app, folder.resolve()),
              recipe.FILE: how.text(folder)}
     project.create(folder, files)

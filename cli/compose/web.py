@@ -21,6 +21,7 @@ class Front:
     path: str
     is_own: bool  # the Compose file builds it, or a service on which it depends
     has_stores: bool  # it depends on a service that the Compose file does not build
+    rivals: list[str]  # other services that fit equally well
 
 
 def list_ports(service: Json) -> list[int]:
@@ -53,10 +54,20 @@ def is_own(services: dict[str, Json], name: str) -> bool:
     return any('build' in services[other] for other in list_needed(services, name))
 
 
-def rank(services: dict[str, Json], name: str) -> tuple[bool, bool, int]:
+def is_same_program(one: Json, other: Json) -> bool:
+    return all(one.get(key) == other.get(key) for key in ('image', 'build'))
+
+
+def has_worker(services: dict[str, Json], name: str) -> bool:
+    """Does a service without a port run the same code?"""
+    return any(not list_ports(other) and any(other.get(key) and other[key] == services[name].get(key)
+                                             for key in ('image', 'build')) for other in services.values())
+
+
+def rank(services: dict[str, Json], name: str) -> tuple[bool, bool, int, bool]:
     """Prefers the user's own code to a tool, and the service in front of the data to one with static pages."""
     stores = [other for other in services[name]['depends_on'] if 'build' not in services[other]]
-    return is_own(services, name), bool(stores), len(list_needed(services, name))
+    return is_own(services, name), bool(stores), len(list_needed(services, name)), has_worker(services, name)
 
 
 def find_front(services: dict[str, Json], candidates: list[str]) -> Front | None:
@@ -64,7 +75,9 @@ def find_front(services: dict[str, Json], candidates: list[str]) -> Front | None
     if not ports:
         return None
     best = max(ports, key=lambda name: rank(services, name))
-    replicas = [name for name in ports if ports[name] == ports[best] and
-                all(services[name].get(key) == services[best].get(key) for key in ('image', 'build'))]
+    replicas = [name for name in ports
+                if ports[name] == ports[best] and is_same_program(services[name], services[best])]
+    rivals = [name for name in ports if name not in replicas and rank(services, name) == rank(services, best)]
     has_stores = any('build' not in services[other] and other not in replicas for other in list_needed(services, best))
-    return Front(replicas, ports[best], find_path(services[best], ports[best]), is_own(services, best), has_stores)
+    return Front(replicas, ports[best], find_path(services[best], ports[best]), is_own(services, best), has_stores,
+                 rivals)

@@ -227,7 +227,7 @@ programs_test(compose.real_keys programs 10 compose_keys.py real_keys specificat
 programs_test(masks simulation 4 masks.py lines findings command_line checks mistakes files_beside)
 programs_test(compose.secrets simulation 5 compose_secrets.py hidden plain_values)
 programs_test(compose.real_secrets programs 15 compose_secrets.py real_secrets)
-programs_test(compose.inputs simulation 12 compose_inputs.py changed_images changed_daemon changed_services data_of_docker without_record)
+programs_test(compose.inputs simulation 12 compose_inputs.py changed_images changed_daemon engines changed_services data_of_docker without_record)
 programs_test(compose.real_inputs programs 20 compose_inputs.py real_inputs)
 programs_test(compose.client programs 180 compose.py real_compose lost_write)
 programs_test(compose.tutorial databases 480 compose_tutorial.py LONG)

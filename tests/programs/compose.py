@@ -84,9 +84,8 @@ def refusals():
         expect_text('a refusal', new('db', *image, code=2), message)
     write_compose({'db': {'image': 'db'}, 'own': {'build': {'context': '.'}}})
     output = new('db', code=2)
-    expect('the default sources', re.findall(r'^  (\S+): no such image', output, re.MULTILINE),
-           ['docker-daemon:db:latest', 'containers-storage:db:latest', 'docker://db:latest',
-            'docker-daemon:test-own:latest', 'containers-storage:test-own:latest'])
+    expect_text('the default sources', output, '(?s)docker://db:latest: no such image.*test-own in docker or podman;')
+    check('docker://test-own' not in output, output)
     write_compose({'db': {'image': 'db'}})
     build('oci-archive:arm.tar', [Layer().add('/file')], '--architecture=arm64')
     expect_text('another machine', new('db', '--image', 'db=oci-archive:arm.tar', code=2), 'is for linux/arm64')

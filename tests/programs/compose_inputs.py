@@ -3,6 +3,7 @@
 
 usage: compose_inputs.py PROGRAM [CHECK...]
 """
+import hashlib
 import json
 import os
 import shutil
@@ -31,24 +32,62 @@ def changed_images():
     expect_text('a missing source', make('db', 'images'), 'cannot find the image db on this machine')
 
 
+def mock_engine(engine, archive=None, failure='Error: No such image'):
+    """As with containerd's store, the id is not the digest of the image's configuration."""
+    if archive is None:
+        mock(engine, f'echo "{failure}" >&2; exit 1')
+        return
+    identity = hashlib.sha256(Path(archive).read_bytes()).hexdigest()
+    mock(engine, f'case $1 in image) echo \'[{{"Id": "sha256:{identity}"}}]\' ;;\n'
+                 f'save) echo >>{Path.cwd()}/saves; cp {Path.cwd()}/{archive} "$3" ;; *) exit 1 ;; esac')
+
+
+def mock_registry(text):
+    """skopeo still cannot reach any daemon, like that of Debian 12 with Docker 25 or later."""
+    tiny('oci-archive:registry.tar', text)
+    mock('skopeo', 'for word; do shift; case $word in\n'
+                   f'docker://*) word=oci-archive:{Path.cwd()}/registry.tar ;;\n'
+                   'docker-daemon:* | containers-storage:*) exit 1 ;; esac; set -- "$@" "$word"; done\n'
+                   f'exec {SKOPEO} "$@"')
+
+
+def version_in(project):
+    return Path(entries(project)['db.root'].replace('{here}', project), 'version').read_text()
+
+
 @in_folder
 def changed_daemon():
-    """Files stand for the daemon and the registry."""
-    mock('skopeo', 'for word; do shift; case $word in\n'
-                   f'docker-daemon:*) word=oci-archive:{Path.cwd()}/daemon.tar ;;\n'
-                   f'docker://*) word=oci-archive:{Path.cwd()}/registry.tar ;;\n'
-                   f'containers-storage:*) exit 1 ;; esac; set -- "$@" "$word"; done\nexec {SKOPEO} "$@"')
     write_compose({'db': {'image': 'db'}})
-    tiny('oci-archive:registry.tar')
-    new('db')
-    tiny('oci-archive:registry.tar', text='2')
+    mock_registry('1')
+    expect_text('the origin', new('db'), 'db: sha256:.* from the registry')
+    mock_registry('2')
     expect('a tag that has moved in the registry', make('db', '-s', 'images'), '')
-    tiny('oci-archive:daemon.tar', text='3')
-    [image] = json.loads(Path('db/images.json').read_text())['images']
-    mock('docker', f'[ "$1" = image ] && echo {image["digest"]}')
-    expect("Docker's own answer", make('db', '-s', 'images'), '')
-    mock('docker', '[ "$1" = image ] && echo sha256:other')
+    tiny('docker-archive:daemon.tar', text='3')
+    mock_engine('docker', 'daemon.tar')
     expect_stale('the image db is now sha256:')
+    expect('the image, and how often it was read', (version_in('db'), Path('saves').read_text()), ('3', '\n\n'))
+    mock_engine('docker', failure='permission denied')
+    expect_text('an engine that fails', make('db', 'images'), '(?s)permission denied.*would go unnoticed')
+
+
+@in_folder
+def engines():
+    """The registry has an image of the same name, which may be used only if every engine lacks it."""
+    write_compose({'db': {'image': 'db'}})
+    mock_registry('published')
+    for engine in 'podman', 'docker':
+        tiny(f'docker-archive:{engine}.tar', engine)
+        mock_engine(engine, f'{engine}.tar')
+        expect_text('the origin', new(engine), f'db: sha256:.* from {engine}')
+        expect('the image', version_in(engine), engine)
+    new('named', '--image=db=docker-daemon:db:1')
+    expect('a named image of the daemon', version_in('named'), 'docker')
+
+    mock_engine('docker', failure='Cannot connect to the Docker daemon')
+    expect_text('a daemon that is down', new('down', code=2), 'cannot ask docker.*Cannot connect')
+    mock_engine('docker')
+    mock_engine('podman', failure='database is locked')
+    expect_text('a failure of Podman', new('locked', code=2), 'cannot ask podman.*locked')
 
 
 @in_folder
@@ -148,4 +187,4 @@ services:
     expect('a key that is reset', 'C=' in entries('two')['db.environment'], False)
 
 
-main([changed_images, changed_daemon, changed_services, data_of_docker, without_record, real_inputs])
+main([changed_images, changed_daemon, engines, changed_services, data_of_docker, without_record, real_inputs])

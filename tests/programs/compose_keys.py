@@ -105,6 +105,13 @@ def aimed():
             expect_text(name, Path(f'p{number}', name).read_text(), '(?m)^first-start once$')
         expect_text('the faults', Path(f'p{number}/Makefile').read_text(),
                     '(?m)^FAULTS .= --profile all' + (' --omit fail-fsync$' if 'port' in expected else '$'))
+    tied = {'dashboard': service(9181, build={'context': 'a'}), 'web': service(5000, **own)}
+    for name, services in ('pages', tied), ('stores', {'cache': service(image='app'), 'db': service()}):
+        write_compose(services)
+        expect_text('a tie', new(name, *images, code=2), f'--nodes, from: {", ".join(services)}')
+        new(name, *images, f'--nodes={list(services)[1]}')
+    write_compose({**tied, 'worker': service(**own)})
+    expect_text('the service with a worker', new('worker', *images), 'nodes: web\n')
     templates = Layer().busybox().add('/opt/antithesis/test/v1/main/parallel_driver_a', '#!/bin/sh\n')
     tests = {'tester': service(image='tests')}
     images.append('--image=tests=' + build('oci-archive:tests.tar', [templates], '--config.cmd=idle'))

@@ -1,4 +1,4 @@
-"""What the tests of `sim new --compose` share. No check lets skopeo contact a registry or a daemon.
+"""What the tests of `sim new --compose` share. No check contacts a registry or an engine of the machine.
 
 Debian 12 has no Docker Compose 2, so the short checks write its canonical JSON, and a mock prints that.
 """
@@ -32,7 +32,8 @@ def in_folder(function):
         (folder / 'bin').mkdir(parents=True)
         os.chdir(folder)
         os.environ.update(PATH=f'{folder}/bin:/usr/bin:/bin', XDG_CACHE_HOME=f'{folder}/cache', TERRARIUM=PROGRAM)
-        mock('docker', 'exit 1')
+        mock('docker', 'echo Error: No such image >&2; exit 1')
+        mock('podman', 'echo Error: image not known >&2; exit 125')
         mock('docker-compose', MOCK_COMPOSE)
         mock('skopeo', 'case "$*" in *docker://* | *docker-daemon:* | *containers-storage:*)\n'
                        f'echo "no such image" >&2; exit 1 ;; esac\nexec {SKOPEO} "$@"')

@@ -79,7 +79,7 @@ def plain_values():
     expect_text('the tests', make('db', 'images'), 'make update')
     expect_text('the update', make('db', 'update'), '(?s)PW.*rotate')
     check('private-' not in commit('db', 'clone'), 'the update has left a value')
-    expect('the next update', make('db', '-s', 'update'), 'db.programs is unchanged\n')
+    expect_text('the next update', make('db', '-s', 'update'), r'\Adb: \S+ from \S+\ndb.programs is unchanged\n\Z')
 
 
 @in_folder
