@@ -30,6 +30,11 @@ class Hunter:
     attack: Attack
     guest: str
 
+    def lenient(self) -> list[str]:
+        """Until release 0.9, this was the default."""
+        done = subprocess.run([self.simulator, "sim", "run", "--help"], capture_output=True, text=True)
+        return ["--no-strict"] if "--no-strict" in done.stdout else []
+
     def run(self, scenario: str, *options: str) -> tuple[int, str]:
         """Returns the exit code and the verdict."""
         with tempfile.NamedTemporaryFile("w", suffix=".scn") as file:
@@ -45,7 +50,7 @@ class Hunter:
         """The verdicts of the written attack with the flaw, and with the repair."""
         scenario = self.attack.scenario.read_text()
         # With the repair, some lines of the attack rightly find nothing to act on.
-        return self.run(scenario)[1], self.run(with_repair(scenario, self.attack.bug), "--no-strict")[1]
+        return self.run(scenario)[1], self.run(with_repair(scenario, self.attack.bug), *self.lenient())[1]
 
     def fuzz_command(self, profile: str, bug: str, seeds: range) -> list[str]:
         return [str(self.simulator), "sim", "fuzz", "--guest", self.guest, "--profile", profile,
@@ -67,7 +72,7 @@ class Hunter:
         printed = subprocess.run([*command, "--print"], capture_output=True, text=True)
         if printed.returncode != 0:
             raise BenchmarkError(f"sim fuzz cannot print seed {world.seed}:\n{printed.stderr}")
-        seed = "--seed", str(world.seed), "--no-strict"  # one world need not meet every obligation
+        seed = "--seed", str(world.seed), *self.lenient()  # one world need not meet every obligation
         return self.run(printed.stdout, *seed)[0] == world.exit_code and \
             self.run(with_repair(printed.stdout, self.attack.bug), *seed)[0] == HOLDS
 

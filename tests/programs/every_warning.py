@@ -159,7 +159,8 @@ GUESTS = {
     'too-many-messages': ('byz n1 on M delay 9s; cluster g nodes=4; every 1ms n1 go; run 100ms', {}, PACKET * 210),
     'undeclared-message': (GO, {}, [{'do': 'send', 'to': 'n2', 'message': {'type': 'OTHER'}}]),
     'unknown-tag': (GO, {}, [{'do': 'answer', 'tag': 99}]),
-    'voting-power': (GO, {'byzantine': {'power_change': 't'}}, [{'do': 'trace', 'name': 't', 'a': 1, 'text': '1,1'}]),
+    'voting-power': (GO, {'byzantine': {'tolerates': 1, 'power_change': 't'}},
+                     [{'do': 'trace', 'name': 't', 'a': 1, 'text': '1,1'}]),
 }
 
 # These need more than a row. The test in that file expects the code.

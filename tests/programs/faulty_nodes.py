@@ -100,13 +100,13 @@ def cpu_seconds():
     return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 
 
-def prepare(nodes, bug=None):
+def prepare(nodes, bug=None, power=''):
     """`bug` is a regular expression, its replacement, and the files of a copy of the source in which to apply it."""
     shutil.rmtree('found', ignore_errors=True)
     Path('cometbft').unlink(missing_ok=True)
     for name in 'Makefile', 'node.sh', 'bft.scn':
         shutil.copy(f'{ROOT}/examples/cometbft/{name}', '.')
-    execute('make', 'cometbft', 'found/keys', f'NODES={nodes}')
+    execute('make', 'cometbft', 'found/keys', f'NODES={nodes}', f'POWER={power}')
     if bug:
         shutil.rmtree('source', ignore_errors=True)
         execute('make', 'source')
@@ -130,6 +130,18 @@ def cometbft():
     check(int(re.search(r'heights,\sin\s(\d+)', output)[1]) >= worlds // 2,
           'fewer than half of the worlds have a lone decision')
     print(f'honest validators logged conflicting votes in {len(Path("conflicts").read_text())} worlds')
+
+
+def unequal_power():
+    """Two light validators may be faulty together, although they are more than a third of the five."""
+    power = '3,3,2,1,1'
+    prepare(5, power=power)
+    genesis = Path('found/keys/node0/config/genesis.json').read_text()
+    check(re.findall(r'"power": "(\d+)"', genesis) == power.split(','), genesis)
+    output = sim('fuzz', 'bft.scn', '--with', f'nodes=5 power={power} tolerates=3', *NODE, '--profile', 'twins',
+                 '--seeds', f'1..{20 if LONG else 2}', '--plain')
+    print(output)
+    expect_text('the faulty power', output, r'[123] of 10')
 
 
 def use_seeded_keys():
@@ -182,4 +194,5 @@ def ignored_lock():
 
 
 if __name__ == '__main__':
-    main([addresses, files, initialised, honest_nodes, maelstrom, worlds, cometbft, fork, small_quorum, ignored_lock])
+    main([addresses, files, initialised, honest_nodes, maelstrom, worlds, cometbft, unequal_power, fork, small_quorum,
+          ignored_lock])

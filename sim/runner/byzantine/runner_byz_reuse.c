@@ -253,8 +253,8 @@ void run_archive_add(struct run *run, struct run_draft *draft)
 {
     const struct guest *guest = run->scenario->guest;
     struct run_archive *archive = run->lies->mutation->archive;
-    const uint64_t message = hash_bytes(bytes_span(&draft->bytes), 0);
     bool is_vote = !guest_lies(run->guest_run, draft->process);
+    const uint64_t message = hash_bytes(bytes_span(&draft->bytes), is_vote);
 
     if (message == archive->last_message || draft->bytes.len > LIE_KEPT_BYTES ||
         draft->record == nullptr || parts_layout(guest, draft->record) == nullptr) {

@@ -6,7 +6,7 @@ static const struct random_loss losses[] = {
     {"lose committed writes", "committed-kept|acknowledged|history-kept", RUN_HARM_NONE},
     {"make honest servers serve different data", "agreement|digest|quota", RUN_HARM_NONE},
     {"end or prolong sessions wrongly", "session-end|expiry|ephemerals", RUN_HARM_NONE},
-    {"mislead clients, also about locks",
+    {"mislead clients",
      "history|session-order|watch-order|watch-once|one-holder|registry|exactly-once|no-orphan",
      RUN_HARM_SAFETY},
     {"stall the service", "", RUN_HARM_LIVENESS},

@@ -214,17 +214,21 @@ void campaign_losses_print(const struct campaign_report *report)
     const struct campaign_losses *losses = &report->losses;
     const uint64_t worlds = report->byzantine.misbehaved;
     char buffer[CAMPAIGN_SENTENCE_BYTES];
+    const char *one_server = " This list counts only\nthe worlds with one faulty server, which may "
+                             "be the leader. It can:\n";
     uint64_t first_seed = 0;
 
-    snprintf(buffer, sizeof(buffer),
-             "The honest servers survived %llu world%s with Byzantine behaviour. No faulty server "
-             "could %s. %s",
-             (llu)worlds, cli_plural(worlds), words()->survival, words()->limits);
+    snprintf(
+        buffer, sizeof(buffer),
+        "The honest servers survived %llu world%s, including %llu with Byzantine behaviour. No "
+        "faulty server could %s. %s",
+        (llu)report->worlds, cli_plural(report->worlds), (llu)worlds, words()->survival,
+        words()->limits);
     campaign_print_wrapped(buffer, "");
     printf("\nThe protocol trusts its servers, so losses are expected, and are no bugs.");
     for (uint32_t i = 0; words()->losses[i].ability != nullptr; i++) {
         if (losses->at[i].worlds > 0) {
-            printf("%s", first_seed == 0 ? " One faulty server can:\n" : "");
+            printf("%s", first_seed == 0 ? one_server : "");
             first_seed = first_seed == 0 ? losses->at[i].seed : first_seed;
             print_loss(&losses->at[i], words()->losses[i].ability);
         }
