@@ -209,9 +209,9 @@ static void count_acks(struct zk_run *zk, uint32_t process)
 /* Apache 3.5 knows no digests, and drops them from the transactions that a `history` line wrote. */
 static bool lacks_only_digest(struct span whole, struct span bytes)
 {
-    constexpr size_t digest_bytes = sizeof(int32_t) + sizeof(int64_t); /* version and value */
+    constexpr size_t DIGEST_BYTES = sizeof(int32_t) + sizeof(int64_t); /* version and value */
 
-    return whole.len == bytes.len + digest_bytes && memcmp(whole.at, bytes.at, bytes.len) == 0;
+    return whole.len == bytes.len + DIGEST_BYTES && memcmp(whole.at, bytes.at, bytes.len) == 0;
 }
 
 static bool is_same_txn(const struct zk_run *zk, const struct zk_txn *known, struct span bytes)
