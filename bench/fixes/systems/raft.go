@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -128,12 +129,21 @@ func (n *node) send(to *peer, m message) {
 	}
 }
 
+// Without this limit, a connection that has fallen silent would block its peer for a quarter of an hour.
+func limitSilence(_, _ string, raw syscall.RawConn) error {
+	const tcpUserTimeout, milliseconds = 18, 5000
+	return raw.Control(func(socket uintptr) {
+		check(syscall.SetsockoptInt(int(socket), syscall.IPPROTO_TCP, tcpUserTimeout, milliseconds))
+	})
+}
+
 func deliver(host string, outbox chan message) {
+	dialer := net.Dialer{Timeout: 300 * time.Millisecond, Control: limitSilence}
 	var connection net.Conn
 	for m := range outbox {
 		if connection == nil {
 			var err error
-			if connection, err = net.DialTimeout("tcp", host+":7001", 300*time.Millisecond); err != nil {
+			if connection, err = dialer.Dial("tcp", host+":7001"); err != nil {
 				for len(outbox) > 0 {
 					<-outbox
 				}
