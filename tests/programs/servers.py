@@ -175,5 +175,9 @@ def against():
             expect(f'{scenario} with {driver}', worse(SCENARIOS / f'{scenario}.scn', driver, timeout_ms, code=0), [])
 
 
+def without_digests():
+    sim('run', '--strict', SCENARIOS / 'history_without_digests.scn', '--program', 'servers=apache:3.5.7')
+
+
 main([failover, lost_pages, worlds, shutdown, read_back, planted, two_holders, checks_on, lost_write, shut_out,
-      saved_mixed_worlds, mixed_worlds, against_worse_server, against])
+      saved_mixed_worlds, mixed_worlds, against_worse_server, against, without_digests])

@@ -10,6 +10,7 @@
 #include "protocol/wire/wire_vote.h"
 #include "sim/runner/builtin.h"
 #include "sim/zk/facts/zk_facts.h"
+#include "tree/digest.h"
 
 static void note_text(struct zk_run *zk, uint32_t process, struct effect effect)
 {
@@ -207,17 +208,19 @@ static void count_acks(struct zk_run *zk, uint32_t process)
 }
 
 /* Apache 3.5 knows no digests, and drops them from the transactions that a `history` line wrote. */
-static bool lacks_only_digest(struct span whole, struct span bytes)
+static bool lacks_only_digest(const struct zk_run *zk, struct span whole, struct span bytes)
 {
     constexpr size_t DIGEST_BYTES = sizeof(int32_t) + sizeof(int64_t); /* version and value */
 
-    return whole.len == bytes.len + DIGEST_BYTES && memcmp(whole.at, bytes.at, bytes.len) == 0;
+    return zk->programs.has_apache && whole.len == bytes.len + DIGEST_BYTES &&
+           peek_u32(whole.at + bytes.len) == DIGEST_VERSION &&
+           memcmp(whole.at, bytes.at, bytes.len) == 0;
 }
 
 static bool is_same_txn(const struct zk_run *zk, const struct zk_txn *known, struct span bytes)
 {
     return known->bytes.len == 0 || span_equal(known->bytes, bytes) ||
-           lacks_only_digest(known->bytes, bytes) ||
+           lacks_only_digest(zk, known->bytes, bytes) ||
            (zk_txns_may_vary(zk, known) &&
             memcmp(known->bytes.at, bytes.at, TXN_HEADER_BYTES) == 0);
 }
