@@ -2,7 +2,7 @@
  *
  * A keyed value depends on its purpose, not on how many values were generated before it. When one
  * fault is removed from a scenario, all other random values therefore stay the same, which
- * shrinking relies on (sim/search/shrink/README.md). */
+ * shrinking relies on (sim/finding/shrink/README.md). */
 #ifndef BASE_RAND_H
 #define BASE_RAND_H
 

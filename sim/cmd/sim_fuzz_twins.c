@@ -2,8 +2,8 @@
  * seed. Jobs and shards thus divide the schedules as they divide seeds. */
 #include "command/command.h"
 #include "sim/cmd/sim_fuzz_options.h"
+#include "sim/generate/random/twins_space.h"
 #include "sim/scenario/twins.h"
-#include "sim/search/random/twins_space.h"
 
 #include <string.h>
 

@@ -5,11 +5,11 @@
 #include "sim/cmd/commands.h"
 #include "sim/cmd/sim_check_service.h"
 #include "sim/cmd/strict.h"
+#include "sim/finding/likely/likely.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/report/junit.h"
 #include "sim/report/plot_file.h"
-#include "sim/search/likely/likely.h"
 #include "sim/search/stop.h"
 
 #include <errno.h>

@@ -3,8 +3,8 @@
 #define SIM_FINDING_GROUPS_H
 
 #include "sim/finding/finding.h"
-#include "sim/search/random/avoided.h"
-#include "sim/search/random/kind_set.h"
+#include "sim/generate/random/avoided.h"
+#include "sim/generate/random/kind_set.h"
 
 #define FINDING_GROUPS_MAX 64u
 #define FINDING_LOSS       "expected loss: " /* begins the name of a violation that is no finding */

@@ -4,8 +4,8 @@
 #define SIM_LOAD_SAVED_H
 
 #include "sim/finding/fields.h"
+#include "sim/generate/nearby/nearby.h"
 #include "sim/runner/runner.h"
-#include "sim/search/nearby/nearby.h"
 
 #define SAVED_REPORTED_ENDING ".reported"
 

@@ -2,8 +2,8 @@
 
 #include "command/command.h"
 #include "command/progress.h"
+#include "sim/finding/likely/likely.h"
 #include "sim/load/guests.h"
-#include "sim/search/likely/likely.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 

@@ -1,4 +1,4 @@
-/* likelihood.h - runs the copies of a failed run (sim/search/likely/) in several processes. */
+/* likelihood.h - runs the copies of a failed run (sim/finding/likely/) in several processes. */
 #ifndef SIM_REPORT_LIKELIHOOD_H
 #define SIM_REPORT_LIKELIHOOD_H
 

@@ -1,6 +1,6 @@
 /* Prints the rows of the manual's table of verbs, or with an argument of kinds, for faults.py. */
+#include "sim/generate/random/fault_kinds.h"
 #include "sim/scenario/faults.h"
-#include "sim/search/random/fault_kinds.h"
 
 #include <stdio.h>
 

@@ -1,9 +1,9 @@
 /* Buggify: sites, the `buggify` line, guest_buggify, random worlds and shrinking. */
 #include "sim/byzantine.h"
+#include "sim/finding/shrink/shrink.h"
+#include "sim/generate/random/random_world.h"
 #include "sim/runner/runner.h"
 #include "sim/scenario/guest_tables.h"
-#include "sim/search/random/random_world.h"
-#include "sim/search/shrink/shrink.h"
 #include "sim/world/misuse.h"
 
 #include <check.h>

@@ -2,8 +2,8 @@
 #include "base/array.h"
 #include "base/ensure.h"
 #include "sim/byzantine.h"
+#include "sim/finding/shrink/shrink_in.h"
 #include "sim/runner/runner.h"
-#include "sim/search/shrink/shrink_in.h"
 
 #include <check.h>
 

@@ -1,7 +1,7 @@
 /* Tests finding the point at which a violation became likely. This relies on continuing a run
  * with different random choices, which is also tested. */
+#include "sim/finding/likely/likely.h"
 #include "sim/help_play.h"
-#include "sim/search/likely/likely.h"
 
 #include <check.h>
 #include <stdio.h>

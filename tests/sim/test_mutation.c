@@ -1,8 +1,8 @@
 /* `byz` lines on binary records with a layout, their generator, and their shrinking. */
 #include "base/rand.h"
+#include "sim/finding/shrink/shrink.h"
+#include "sim/generate/random/random.h"
 #include "sim/scenario/guest_tables.h"
-#include "sim/search/random/random.h"
-#include "sim/search/shrink/shrink.h"
 #include "sim/support/parts.h"
 
 #include <check.h>

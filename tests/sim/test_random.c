@@ -1,11 +1,11 @@
 /* Generated worlds of any protocol must be valid, reproducible scenario files, with all choices
  * within their limits and none of the omitted faults. */
 #include "base/minmax.h"
+#include "sim/generate/random/fault_kinds.h"
+#include "sim/generate/random/random.h"
+#include "sim/generate/random/random_in.h"
 #include "sim/help_pulse.h"
 #include "sim/scenario/verbs.h"
-#include "sim/search/random/fault_kinds.h"
-#include "sim/search/random/random.h"
-#include "sim/search/random/random_in.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* Shrinking: the result must be small, fail in the same way, run on its own, and be
  * reproducible. */
+#include "sim/finding/shrink/shrink.h"
 #include "sim/help_play.h"
 #include "sim/help_pulse.h"
-#include "sim/search/shrink/shrink.h"
 
 #include <check.h>
 #include <stdlib.h>

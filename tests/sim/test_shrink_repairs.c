@@ -1,7 +1,7 @@
 /* Repairs are not faults: shrinking keeps a repair only if it has an effect. */
+#include "sim/finding/shrink/shrink.h"
 #include "sim/help_play.h"
 #include "sim/help_pulse.h"
-#include "sim/search/shrink/shrink.h"
 
 #include <check.h>
 #include <string.h>

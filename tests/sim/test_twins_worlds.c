@@ -1,6 +1,6 @@
 /* Random and enumerated schedules of twins. */
-#include "sim/search/random/twins_space.h"
-#include "sim/search/shrink/shrink.h"
+#include "sim/finding/shrink/shrink.h"
+#include "sim/generate/random/twins_space.h"
 #include "tests/sim/help_vote.h"
 
 #include <check.h>

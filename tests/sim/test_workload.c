@@ -1,8 +1,8 @@
 /* Conditions over the workload, and `for each`, with a guest other than ZooKeeper.
  * tests/cli/workload.py compares the measured numbers with a client history. */
+#include "sim/finding/shrink/shrink.h"
 #include "sim/help_play.h"
 #include "sim/help_pulse.h"
-#include "sim/search/shrink/shrink.h"
 
 #include "base/array.h"
 

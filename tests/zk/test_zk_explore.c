@@ -1,7 +1,7 @@
 /* `sim explore` may skip a point only if another one has the same result, and a copy of a run must
  * behave like the run. With TERRARIUM_LONG, whole runs are compared instead of windows. */
 #include "base/minmax.h"
-#include "sim/search/explore/explore_in.h"
+#include "sim/source/explore/points/explore_in.h"
 #include "sim/zk/zookeeper.h"
 
 #include <check.h>

@@ -1,7 +1,7 @@
 /* Each generated world must be a valid, reproducible scenario file that runs to completion. */
+#include "sim/finding/shrink/shrink.h"
+#include "sim/generate/random/draws.h"
 #include "sim/runner/runner.h"
-#include "sim/search/random/draws.h"
-#include "sim/search/shrink/shrink.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/zookeeper.h"
 

@@ -1,8 +1,8 @@
 /* The tables of parts of both generators: each part has random streams of its own, and is
  * independent of the others. */
 #include "base/array.h"
+#include "sim/generate/random/random_part.h"
 #include "sim/help_pulse.h"
-#include "sim/search/random/random_part.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/zookeeper.h"
 

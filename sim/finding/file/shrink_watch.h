@@ -5,7 +5,7 @@
 #include "command/progress.h"
 #include "sim/finding/file/shrunk.h"
 #include "sim/finding/known.h"
-#include "sim/search/shrink/shrink.h"
+#include "sim/finding/shrink/shrink.h"
 
 struct shrink_watch {
     uint64_t start_us;

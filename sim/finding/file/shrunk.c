@@ -2,13 +2,13 @@
 
 #include "command/command.h"
 #include "command/files.h"
+#include "sim/finding/shrink/shrink.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
 #include "sim/load/saved.h"
 #include "sim/load/scenarios.h"
 #include "sim/report/page.h"
-#include "sim/search/shrink/shrink.h"
 #include "sim/support/masks.h"
 
 #include <inttypes.h>

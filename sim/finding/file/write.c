@@ -7,11 +7,11 @@
 #include "sim/finding/fields.h"
 #include "sim/finding/file/shrink_watch.h"
 #include "sim/finding/file/shrunk.h"
+#include "sim/generate/random/random.h"
 #include "sim/load/guests.h"
 #include "sim/load/options.h"
 #include "sim/load/saved.h"
 #include "sim/report/page.h"
-#include "sim/search/random/random.h"
 #include "sim/search/stop.h"
 #include "sim/search/workers.h"
 

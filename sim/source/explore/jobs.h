@@ -2,8 +2,8 @@
 #ifndef SIM_SOURCE_EXPLORE_JOBS_H
 #define SIM_SOURCE_EXPLORE_JOBS_H
 
-#include "sim/search/explore/explore.h"
 #include "sim/search/loop.h"
+#include "sim/source/explore/points/explore.h"
 
 struct explore_settings {
     const char *file;

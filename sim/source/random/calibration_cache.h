@@ -2,7 +2,7 @@
 #ifndef SIM_SOURCE_RANDOM_CALIBRATION_CACHE_H
 #define SIM_SOURCE_RANDOM_CALIBRATION_CACHE_H
 
-#include "sim/search/random/calibration.h"
+#include "sim/generate/random/calibration.h"
 
 /* These work like those of run_cache.h. */
 bool calibration_cache_load(uint64_t key, struct calibration *learned);

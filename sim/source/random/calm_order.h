@@ -3,7 +3,7 @@
 #ifndef SIM_SOURCE_RANDOM_CALM_ORDER_H
 #define SIM_SOURCE_RANDOM_CALM_ORDER_H
 
-#include "sim/search/random/random.h"
+#include "sim/generate/random/random.h"
 
 /* Set ask->calm_order, if its worlds depend on it. A run that fails shows what it can; the worlds
  * will report its failure themselves. */

@@ -3,8 +3,8 @@
 #ifndef SIM_SOURCE_RANDOM_EVENT_WORDS_H
 #define SIM_SOURCE_RANDOM_EVENT_WORDS_H
 
+#include "sim/generate/random/calibration.h"
 #include "sim/guest.h"
-#include "sim/search/random/calibration.h"
 #include "sim/world/file_events.h"
 
 #define EVENTS_OF_FILES                                                                     \

@@ -5,9 +5,9 @@
  * exact timers takes its place, which also keeps the shrinker from drifting to such a failure. */
 #include "sim/source/random/exact_timers.h"
 
+#include "sim/generate/nearby/nearby.h"
+#include "sim/generate/random/random_in.h"
 #include "sim/load/guests.h"
-#include "sim/search/nearby/nearby.h"
-#include "sim/search/random/random_in.h"
 #include "sim/search/stop.h"
 #include "sim/source/random/steering.h"
 

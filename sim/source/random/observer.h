@@ -3,9 +3,9 @@
 #ifndef SIM_SOURCE_RANDOM_OBSERVER_H
 #define SIM_SOURCE_RANDOM_OBSERVER_H
 
+#include "sim/generate/random/pairs.h"
+#include "sim/generate/random/random.h"
 #include "sim/runner/runner.h"
-#include "sim/search/random/pairs.h"
-#include "sim/search/random/random.h"
 
 #define OBSERVED_MAX    64u /* servers */
 #define FILE_KINDS_MAX  (EVENT_KINDS_MAX / 6)

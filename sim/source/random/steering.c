@@ -4,9 +4,9 @@
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "command/command.h"
+#include "sim/generate/random/pairs.h"
 #include "sim/load/guests.h"
 #include "sim/report/evidence.h"
-#include "sim/search/random/pairs.h"
 
 #include <string.h>
 

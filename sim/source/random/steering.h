@@ -7,8 +7,8 @@
 #define SIM_SOURCE_RANDOM_STEERING_H
 
 #include "base/json.h"
-#include "sim/search/random/avoided.h"
-#include "sim/search/random/random.h"
+#include "sim/generate/random/avoided.h"
+#include "sim/generate/random/random.h"
 
 constexpr uint32_t STEERING_SUSPICIONS = 256; /* a newer one replaces the oldest */
 /* A quote takes four bytes in a shell word. */

@@ -3,8 +3,8 @@
 #include "base/mem.h"
 #include "sim/finding/fields.h"
 #include "sim/finding/file/shrunk.h"
+#include "sim/generate/random/random_world.h"
 #include "sim/load/options.h"
-#include "sim/search/random/random_world.h"
 #include "sim/support/release.h"
 
 bool campaign_put_world(const struct world_options *ask, struct bytes *out, char *note)

@@ -5,10 +5,10 @@
 #include "command/command.h"
 #include "sim/finding/groups.h"
 #include "sim/finding/known.h"
+#include "sim/generate/random/random.h"
 #include "sim/programs/layer/assertions.h"
 #include "sim/runner/runner.h"
 #include "sim/search/obligations.h"
-#include "sim/search/random/random.h"
 #include "sim/source/random/observer.h"
 #include "sim/source/random/steering.h"
 

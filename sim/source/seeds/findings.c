@@ -5,11 +5,11 @@
 #include "base/strings.h"
 #include "sim/finding/file/save.h"
 #include "sim/finding/file/shrunk.h"
+#include "sim/generate/random/random_in.h"
 #include "sim/load/options.h"
 #include "sim/load/saved.h"
 #include "sim/report/findings.h"
 #include "sim/report/junit.h"
-#include "sim/search/random/random_in.h"
 #include "sim/search/stop.h"
 #include "sim/support/release.h"
 

@@ -18,7 +18,7 @@ static const char *const profile_names[ZK_FUZZ_PROFILES + 1] = {
 
 static const char *const kind_names[] = {
 #define FAULT(id, text, ...) text,
-#include "sim/search/random/fault_kinds.def"
+#include "sim/generate/random/fault_kinds.def"
 #undef FAULT
 #define X(name, text) text,
     KIND_MAP(X)

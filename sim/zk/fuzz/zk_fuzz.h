@@ -9,7 +9,7 @@
 #ifndef SIM_ZK_FUZZ_ZK_FUZZ_H
 #define SIM_ZK_FUZZ_ZK_FUZZ_H
 
-#include "sim/search/random/random.h"
+#include "sim/generate/random/random.h"
 
 enum zk_fuzz_profile {
     ZK_FUZZ_QUIET, /* no faults: tests the harness */

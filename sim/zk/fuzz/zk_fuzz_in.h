@@ -2,8 +2,8 @@
 #ifndef SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 #define SIM_ZK_FUZZ_ZK_FUZZ_IN_H
 
-#include "sim/search/random/fault_kinds.h"
-#include "sim/search/random/world_text.h"
+#include "sim/generate/random/fault_kinds.h"
+#include "sim/generate/random/world_text.h"
 #include "sim/zk/fuzz/zk_fuzz.h"
 #include "sim/zk/fuzz/zk_fuzz_table.h"
 

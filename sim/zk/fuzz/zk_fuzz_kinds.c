@@ -1,6 +1,6 @@
 /* zk_fuzz_kinds.c - chooses the kinds of faults of a world. */
 #include "base/array.h"
-#include "sim/search/random/kind_rules.h"
+#include "sim/generate/random/kind_rules.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 /* These are not faults, so all profiles have them, except for the Byzantine one. */

@@ -2,9 +2,9 @@
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #include "base/array.h"
+#include "sim/generate/random/dense_system.h"
 #include "sim/programs/programs.h"
 #include "sim/scenario/scenario.h"
-#include "sim/search/random/dense_system.h"
 
 /* ---- what the programs can take ---- */
 

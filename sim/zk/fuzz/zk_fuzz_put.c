@@ -1,6 +1,6 @@
 /* zk_fuzz_put.c - prints the lines of a world, and resolves their placeholders. */
 #include "base/ensure.h"
-#include "sim/search/random/line_pattern.h"
+#include "sim/generate/random/line_pattern.h"
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #define NUMBERS_MAX 16u

@@ -2,8 +2,8 @@
 #ifndef SIM_ZK_FUZZ_ZK_FUZZ_TABLE_H
 #define SIM_ZK_FUZZ_ZK_FUZZ_TABLE_H
 
-#include "sim/search/random/random_actions.h"
-#include "sim/search/random/random_part.h"
+#include "sim/generate/random/random_actions.h"
+#include "sim/generate/random/random_part.h"
 
 #define FUZZ_CLIENTS            4u
 #define FUZZ_FAULTS_MOST        12u /* of one kind */

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/minmax.h"
 #include "command/json.h"
+#include "sim/generate/random/calibration.h"
 #include "sim/load/guests.h"
 #include "sim/load/host.h"
 #include "sim/load/options.h"
@@ -16,7 +17,6 @@
 #include "sim/report/stacks.h"
 #include "sim/report/story.h"
 #include "sim/report/warnings.h"
-#include "sim/search/random/calibration.h"
 #include "sim/search/stop.h"
 #include "sim/support/release.h"
 
