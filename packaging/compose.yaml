@@ -6,6 +6,7 @@ x-server: &server
   image: terrarium
   pull_policy: never
   restart: unless-stopped
+  stop_grace_period: 10s # Docker's default; through podman's socket, there would be none
 
 x-environment: &environment
   ZOO_SERVERS: server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181
