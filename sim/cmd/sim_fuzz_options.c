@@ -103,7 +103,7 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_TABLE] = {"table", 0, "N",
                     "measure the table of Byzantine behaviour against outcome with extra runs\n"
                     "of the first N worlds (default: 300, or 0 with --plain or --program);\n"
-                    "ZooKeeper's search then lists all losses, in place of its short report"},
+                    "with this option, all losses are listed, never only a short report"},
     [FUZZ_REPORT] = {"report", 0, "OUT",
                      "write the verdict and that table as a web page (OUT.html), with a\n"
                      "scenario and its page for each cell in the folder OUT-files"},

@@ -51,9 +51,12 @@ def findings():
         Path('a.scn').write_text(SEARCH)
         output = sim('fuzz', 'a.scn', *programs, *SAVE, code=1)
         expect_text('the report', output, r'\*\*\*')
-        [saved] = [file for file in Path('found').glob('*.programs')]
+        findings = list(Path('found').glob('*.programs'))
+        expect('the findings of the calibration run and of the world', len(findings), 2)
         Path('private/TOKEN').write_text('a-rotated-one')
-        expect_text('a replay', sim('run', saved.with_suffix('.scn'), '--programs', saved, code=1), r'panic.*\*\*\*')
+        for saved in findings:
+            replay = sim('run', saved.with_suffix('.scn'), '--programs', saved, code=1)
+            expect_text('a replay', replay, r'panic.*\*\*\*')
         Path('private/TOKEN').write_text(TOKEN)
         output += sim('run', 'a.scn', *programs, *'--keep kept --view v.json'.split(), code=1)
         expect_hushed(output, 'found', 'j.xml', 'kept', 'v.json')

@@ -84,8 +84,13 @@ static void count_world(struct pairs *pairs, kind_set kinds, uint64_t sections)
     }
 }
 
+struct sample {
+    uint64_t first_seed;
+    uint64_t last_seed;
+};
+
 static void count_pairs(struct world_options ask, enum random_part_streams streams,
-                        struct pairs *pairs)
+                        struct sample sample, struct pairs *pairs)
 {
     struct mem_heap heap;
     struct bytes text;
@@ -93,7 +98,7 @@ static void count_pairs(struct world_options ask, enum random_part_streams strea
     mem_heap_init(&heap, UINT64_MAX);
     bytes_init(&text, &heap.mem);
     memset(pairs, 0, sizeof(*pairs));
-    for (ask.seed = 1; ask.seed <= SEEDS; ask.seed++) {
+    for (ask.seed = sample.first_seed; ask.seed <= sample.last_seed; ask.seed++) {
         struct random_part_audit audit = {.streams = streams};
 
         ask.audit = &audit;
@@ -131,6 +136,24 @@ static bool differ(int64_t one, int64_t other)
     return (one - other) * (one - other) > 20 * (one + other);
 }
 
+/* Among thousands of pairs, one may differ by chance. A bias also shows in a larger sample of other
+ * worlds, and more clearly. */
+static void confirm_chance(int index, uint32_t one, uint32_t other)
+{
+    static struct pairs found;
+    static struct pairs expected;
+    const struct random_generator *generator = generators[index % 2];
+    const struct sample sample = {SEEDS + 1, 3 * SEEDS};
+
+    count_pairs(ask_of(index), STREAMS_BY_NAME, sample, &found);
+    count_pairs(ask_of(index), STREAMS_BY_ROW, sample, &expected);
+    if (differ(found.worlds[one][other], expected.worlds[one][other])) {
+        ck_abort_msg("%u worlds have %s and %s, instead of about %u", found.worlds[one][other],
+                     name_of(generator, one), name_of(generator, other),
+                     expected.worlds[one][other]);
+    }
+}
+
 /* Parts need and exclude each other, so the product of their frequencies predicts nothing. The
  * reference is the same generator with streams that are certain to be unrelated. */
 START_TEST(pairs_occur_as_often_as_chance_predicts)
@@ -138,19 +161,18 @@ START_TEST(pairs_occur_as_often_as_chance_predicts)
     static struct pairs found;
     static struct pairs expected;
     static struct pairs planted;
-    const struct random_generator *generator = generators[_i % 2];
+    const struct sample sample = {1, SEEDS};
     uint32_t frequent = 0;
     uint32_t noticed = 0;
 
-    count_pairs(ask_of(_i), STREAMS_BY_NAME, &found);
-    count_pairs(ask_of(_i), STREAMS_BY_ROW, &expected);
-    count_pairs(ask_of(_i), STREAMS_SHARED, &planted);
+    count_pairs(ask_of(_i), STREAMS_BY_NAME, sample, &found);
+    count_pairs(ask_of(_i), STREAMS_BY_ROW, sample, &expected);
+    count_pairs(ask_of(_i), STREAMS_SHARED, sample, &planted);
 
     for (uint32_t i = 0; i < FEATURES; i++) {
         for (uint32_t j = 0; j <= i; j++) {
             if (differ(found.worlds[i][j], expected.worlds[i][j])) {
-                ck_abort_msg("%u worlds have %s and %s, instead of about %u", found.worlds[i][j],
-                             name_of(generator, i), name_of(generator, j), expected.worlds[i][j]);
+                confirm_chance(_i, i, j);
             }
             frequent += i >= KINDS_MAX && expected.worlds[i][j] >= 100 ? 1 : 0;
             noticed += differ(planted.worlds[i][j], expected.worlds[i][j]) ? 1 : 0;
