@@ -130,7 +130,7 @@ def http_template():
                            'healthcheck': {'test': ['CMD', 'wget', 'http://localhost:8000/up']}}})
     new('web', shell_image())
     smoke = Path('web/smoke.scn')
-    smoke.write_text(smoke.read_text().replace('at +5s', 'at +1s crash all kill for 1s\nat +2s'))
+    smoke.write_text(smoke.read_text().replace('within 5m expect recovered', 'within 5s expect recovered'))
 
     expect_text('the template', make('web', 'smoke'), 'test commands: 2 of 2 have succeeded')
     expect_text('a request', Path('web/smoke-run/output/c1.log').read_text(), 'GET /up: 200')
