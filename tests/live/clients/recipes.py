@@ -66,6 +66,7 @@ def locks():
     threads([lambda zk=zk: work(zk) for zk in clients])
     check(max(most) == 1 and len(turns) == 15, 'a lock has one holder and everybody had a turn')
     with a.Lock('/lock', 'holder'):
+        b.sync('/lock')
         check(b.Lock('/lock').contenders() == ['holder'], 'contenders are listed')
         try:
             b.Lock('/lock').acquire(timeout=0.3)
@@ -91,6 +92,7 @@ def semaphores():
     held = [zk.Semaphore('/sem', max_leases=2) for zk in clients]
     check(held[0].acquire() and held[1].acquire(), 'two leases')
     check(not held[2].acquire(blocking=False), 'no third')
+    a.sync('/sem')
     check(len(a.Semaphore('/sem', max_leases=2).lease_holders()) == 2, 'holders are listed')
     held[0].release()
     check(held[2].acquire(timeout=WAIT_S), 'a free one goes on')
@@ -101,6 +103,7 @@ def semaphores():
 def barriers():
     barrier = a.Barrier('/barrier')
     barrier.create()
+    b.sync('/barrier')  # its server may be behind, and a missing barrier is open
     passed = threading.Event()
 
     def wait():
