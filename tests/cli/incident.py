@@ -7,6 +7,7 @@ import gzip
 import json
 import lzma
 import os
+import random
 import re
 import shutil
 import subprocess
@@ -54,6 +55,8 @@ APACHE = {
         ('00:30,000', 'New election. My id = 2, proposed zxid=0x100000009'),
     ],
 }
+EDITED_SEEDS = 20
+NUMBERS = ('0', '1', '2', '3', '09', '59', '256', '9999', '1099511627776', '0x7fffffffffffffff', '0xffffffffffffffff')
 
 
 def call(*words: object, code: int = 0) -> str:
@@ -182,6 +185,39 @@ def it_survives_damaged_files(program: str) -> None:
     expect_text('the notes', str(report['not_known']), 'truncated or corrupt')
 
 
+def mutate(lines: list[str], dice: random.Random) -> None:
+    """Removes, repeats or moves a line, or replaces one of its numbers."""
+    place = dice.randrange(len(lines))
+    match dice.randrange(5):
+        case 0:
+            lines[place] = ''
+        case 1:
+            lines.insert(dice.randrange(len(lines)), lines[place])
+        case 2:
+            lines.insert(dice.randrange(len(lines)), lines.pop(place))
+        case _ if numbers := list(re.finditer(r'0x[0-9a-f]+|\d+', lines[place])):
+            number = dice.choice(numbers)
+            lines[place] = lines[place][: number.start()] + dice.choice(NUMBERS) + lines[place][number.end() :]
+
+
+def it_reports_or_refuses_randomly_edited_logs(program: str) -> None:
+    logs = {path: path.read_text(encoding='utf-8') for path in sorted(copy('edited').glob('*/zookeeper.log'))}
+    reports = set()
+    for seed in range(1, EDITED_SEEDS + 1):
+        dice = random.Random(seed)
+        for path, text in logs.items():
+            lines = text.splitlines(keepends=True)
+            for _ in range(dice.choice((0, 3, 60))):
+                mutate(lines, dice)
+            path.write_text(''.join(lines), encoding='utf-8')
+        words = [program, 'incident', '--json', 'edited']
+        done = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        check(done.returncode in (0, 2), f'seed {seed} gives the exit code {done.returncode}: {done.stderr}')
+        if done.returncode == 0:
+            reports.add(str(json.loads(done.stdout)['observed']))
+    check(len(reports) > EDITED_SEEDS // 2, f'the edits have led to only {len(reports)} different reports')
+
+
 def it_selects_a_period_and_explains_mistakes(program: str) -> None:
     expect(
         'the leaders of a period',
@@ -216,6 +252,7 @@ def main(program: str, directory: str) -> None:
             it_reads_the_layout_of_apache,
             it_says_what_it_cannot_know,
             it_survives_damaged_files,
+            it_reports_or_refuses_randomly_edited_logs,
             it_selects_a_period_and_explains_mistakes,
         ],
         program,

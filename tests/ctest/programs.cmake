@@ -86,7 +86,7 @@ program_test(cli.outputs fast 3 memory COMMAND ${python} tests/cli/output_files.
 program_test(cli.guest_text fast 6 memory COMMAND ${python} tests/cli/guest_text.py ${program})
 program_test(cli.memory fast 3 - COMMAND ${python} tests/cli/memory.py ${program})
 program_test(cli.released fast 4 memory COMMAND ${python} tests/cli/released.py <build>)
-program_test(cli.incident simulation 2 - COMMAND ${python} tests/cli/incident.py ${program})
+program_test(cli.incident simulation 3 memory COMMAND ${python} tests/cli/incident.py ${program})
 program_test(cli.own_ensemble simulation 2 - COMMAND ${python} tests/cli/own_ensemble.py ${program})
 program_test(cli.faults simulation 6 - COMMAND ${python} tests/cli/faults.py <build> --short)
 program_test(cli.faults.all slow 30 - COMMAND ${python} tests/cli/faults.py <build>)
