@@ -119,7 +119,7 @@ def run_fault(ensemble: RelayedEnsemble, fault: str, options: argparse.Namespace
 
 
 def partitions(options: argparse.Namespace) -> int:
-    """Returns how many results break a promise of docs/reference/guarantees.md."""
+    """Returns how many results break a promise of docs/operate/guarantees.md."""
     ours = [options.program, 'server']
     systems: dict[str, tuple[list[str], dict[str, str]]] = {'terrarium': (ours, {})}
     if not options.alone:

@@ -191,7 +191,7 @@ void cli_help_all(const struct cli_command *command, FILE *out)
         command->help_protocol(out);
     }
     if (cli_program.own || guest) { /* examples and pages are about ZooKeeper */
-        fputs(cli_program.own ? "" : "\nmore: docs/simulate/guests.md\n", out);
+        fputs(cli_program.own ? "" : "\nmore: docs/your-system/protocols.md\n", out);
         return;
     }
     fprintf(out, "\nexample: ");

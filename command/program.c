@@ -130,7 +130,7 @@ static void sim_usage(FILE *out)
                  "`terrarium help sim COMMAND` prints a command's options.\n"
                  "example: terrarium sim run failover/after_quorum_logged (`sim list` lists the "
                  "bundled scenarios)\n"
-                 "more: docs/simulate/simulator.md\n");
+                 "more: docs/understand/simulator.md\n");
 }
 
 static bool is_help(const char *word)

@@ -1,4 +1,4 @@
-/* byzantine.h - what a guest declares about Byzantine faults: see docs/simulate/bft.md. */
+/* byzantine.h - what a guest declares about Byzantine faults: see docs/byzantine/faults.md. */
 #ifndef SIM_BYZANTINE_H
 #define SIM_BYZANTINE_H
 

@@ -1,4 +1,4 @@
-/* service.h - ready-made clients, workload and checks for a guest (docs/simulate/services.md).
+/* service.h - ready-made clients, workload and checks for a guest (docs/your-system/protocols.md).
  *
  * A guest that points its member `service` at a struct service gets client processes, verbs, random
  * worlds and the checks `linearizable` and `responsive`. Its servers only have to take requests and

@@ -77,7 +77,7 @@ def build_jars(sources: list[Path], package: str, version: str, folder: Path) ->
 
 
 def archive_classes(simulator: Path, scenario: Path, class_path: str, archive: Path) -> None:
-    """Archives the classes that the busiest node loads in a short run (docs/how-to/find-blind-spots.md)."""
+    """Archives the classes that the busiest node loads in a short run (docs/understand/verdicts.md)."""
     with tempfile.TemporaryDirectory() as scratch:
         folder = Path(scratch)
         shutil.copy(CLIENT, folder)

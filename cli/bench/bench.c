@@ -600,5 +600,5 @@ const struct cli_command cli_bench = {
     .example = "terrarium bench write --hosts zk1,zk2,zk3/team --sweep 10ms",
     CLI_OPTIONS(bench_options),
     .run = bench_main,
-    .page = "docs/operate/bench.md",
+    .page = "docs/benchmark/tutorial.md",
 };

@@ -1,4 +1,4 @@
-/* bench_in.h - internal declarations of `terrarium bench` (docs/operate/bench.md).
+/* bench_in.h - internal declarations of `terrarium bench` (docs/benchmark/tutorial.md).
  *
  * The options (bench.c) describe a study: measurements of one or two ensembles, in rounds
  * (bench_study.c). The other files report them. */

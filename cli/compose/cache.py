@@ -56,7 +56,7 @@ def namespace() -> list[str]:
         if succeeds(*command, 'true'):
             return command
     raise Refusal('cannot create a user namespace with `unshare --map-root-user`; allow that as '
-                  'docs/simulate/programs.md describes, or run this as root')
+                  'docs/your-system/applications.md describes, or run this as root')
 
 
 def rootfs_command(*words: object) -> list[str]:

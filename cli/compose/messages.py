@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import sys
 
-MANUAL = 'docs/simulate/compose.md'
+MANUAL = 'docs/your-system/containers.md'
 
 
 class Refusal(Exception):

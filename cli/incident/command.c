@@ -250,6 +250,6 @@ const struct cli_command cli_incident = {
                "Exit code 2 means that the files cannot be used, or an output has failed.",
     CLI_OPTIONS(incident_options),
     .example = "terrarium incident zk1/ zk2/ zk3/ --from 03:10 --draft incident.scn",
-    .page = "docs/how-to/replay-an-incident.md",
+    .page = "docs/failover/incidents.md",
     .run = incident_main,
 };

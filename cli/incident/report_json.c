@@ -1,4 +1,4 @@
-/* report_json.c - prints the report as one JSON object (docs/how-to/replay-an-incident.md). */
+/* report_json.c - prints the report as one JSON object (docs/failover/incidents.md). */
 #include "cli/incident/report.h"
 #include "command/json.h"
 

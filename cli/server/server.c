@@ -592,6 +592,6 @@ const struct cli_command cli_server = {
     .example = "terrarium server 2181 data\n"
                "terrarium server --check conf/zoo.cfg\n"
                "terrarium server conf/zoo.cfg",
-    .page = "docs/reference/configuration.md, docs/how-to/three-hosts.md",
+    .page = "docs/reference/configuration.md, docs/operate/tutorial.md",
     .run = server_main,
 };

@@ -213,6 +213,6 @@ const struct cli_command cli_backup = {
     CLI_OPTIONS(backup_options),
     .example = "terrarium backup /var/backups/terrarium\n"
                "terrarium backup --user super backups zk1:8080",
-    .page = "docs/how-to/recover.md",
+    .page = "docs/operate/recover.md",
     .run = backup_main,
 };

@@ -592,7 +592,7 @@ const struct cli_command cli_shell = {
     .example = "terrarium cli create /greeting \"hello world\"\n"
                "terrarium cli -server zk1:2181,zk2:2181 ls -s /\n"
                "terrarium cli <commands.txt",
-    .page = "docs/reference/shell.md",
+    .page = "docs/reference/commands.md",
     .options = shell_help,
     .run = shell_main,
 };

@@ -122,6 +122,6 @@ const struct cli_command cli_sim_images = {
                "Run it in the project's folder, as `make images` and `make update` do.",
     .example = "terrarium sim images --update",
     CLI_OPTIONS(images_options),
-    .page = "docs/simulate/compose.md",
+    .page = "docs/your-system/containers.md",
     .run = sim_images_main,
 };

@@ -514,14 +514,14 @@ const struct cli_command cli_sim_new = {
              "       terrarium sim new NAME [--lang c|python|go|java|rust] [--sdk]",
     .summary =
         "Creates a starter project for testing your own code, in the new directory NAME.\n"
-        "With --service, it tests unmodified servers (docs/simulate/your-servers.md).\n"
-        "With --compose, it tests container images (docs/how-to/test-your-containers.md).\n"
-        "With --client, it tests a ZooKeeper application (docs/how-to/test-your-application.md).\n"
+        "With --service, it tests unmodified servers (docs/your-system/servers.md).\n"
+        "With --compose, it tests container images (docs/your-system/containers.md).\n"
+        "With --client, it tests a ZooKeeper application (docs/your-system/applications.md).\n"
         "Otherwise, it tests a protocol through an SDK. Each, except with --compose, has an\n"
         "example with a deliberate bug. `make test` runs the tests, and needs none of\n"
         "Terrarium's source code.",
     .example = "terrarium sim new mydb --service kv && cd mydb && make test",
     CLI_OPTIONS(new_options),
-    .page = "docs/how-to/test-your-protocol.md",
+    .page = "docs/your-system/protocols.md",
     .run = sim_new_main,
 };

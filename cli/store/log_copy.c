@@ -389,7 +389,7 @@ const struct cli_command cli_log_copy = {
                "`terrarium recover` instead, because it also examines the server's other files.\n"
                "Exit code 1 means that NEW was not written.",
     .example = "terrarium log-copy --sums data/version-2/log.100000001 log.fixed",
-    .page = "docs/how-to/recover.md",
+    .page = "docs/operate/recover.md",
     CLI_OPTIONS(copy_options),
     .run = copy_main,
 };

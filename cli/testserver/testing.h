@@ -3,7 +3,7 @@
  * Real servers run in a simulated world (sim/). Their clients are external programs, whose
  * connections enter the world through a door (sim/world/door.h). Simulated time follows real time,
  * and runs ahead of it while a request is waiting. Commands, given over HTTP or in a scenario file,
- * take effect immediately. docs/simulate/test-server.md */
+ * take effect immediately. docs/your-system/test-server.md */
 #ifndef CLI_TESTSERVER_TESTING_H
 #define CLI_TESTSERVER_TESTING_H
 

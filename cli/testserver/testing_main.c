@@ -513,6 +513,6 @@ const struct cli_command cli_test_server = {
     .example = "terrarium test-server --servers 3\n"
                "curl -d 'crash leader for 2s' localhost:PORT/do",
     CLI_OPTIONS(testing_options),
-    .page = "docs/simulate/test-server.md",
+    .page = "docs/your-system/test-server.md",
     .run = test_server_main,
 };

@@ -3,7 +3,7 @@
  * The world is deterministic, so its inputs determine the run. Every input must therefore pass
  * through testing_record_ask or testing_record_fault. The recording also lists the bytes that the
  * clients received, which the replay verifies (sim/zk/checks/zk_replay.h).
- * docs/simulate/test-server.md */
+ * docs/your-system/test-server.md */
 #ifndef CLI_TESTSERVER_TESTING_RECORD_H
 #define CLI_TESTSERVER_TESTING_RECORD_H
 

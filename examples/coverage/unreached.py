@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Lists the code of a server that a search has never reached (docs/how-to/find-blind-spots.md).
+"""Lists the code of a server that a search has never reached (docs/understand/verdicts.md).
 
 The usual tools write their counters at a normal exit, which a simulated server rarely has. Here, a server prints the
 number of each block when it first gets there, so neither a kill nor a disk fault loses anything.

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Translates the simulator's requests into calls of python-etcd3 (docs/simulate/your-servers.md).
+"""Translates the simulator's requests into calls of python-etcd3 (docs/your-system/servers.md).
 
 usage: client.py [--serializable]
 """

@@ -16,7 +16,7 @@ type storage interface {
 }
 
 // checkedStorage asserts four invariants of Raft whose violation a client may never notice
-// (docs/simulate/properties.md). A panic is a finding.
+// (docs/your-system/properties.md). A panic is a finding.
 type checkedStorage struct {
 	storage
 	raft        atomic.Pointer[raft.Raft]

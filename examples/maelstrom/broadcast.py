@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A node for Maelstrom's broadcast workload (docs/simulate/maelstrom.md).
+"""A node for Maelstrom's broadcast workload (docs/your-system/maelstrom.md).
 
 usage: broadcast.py [--no-retry]
 """

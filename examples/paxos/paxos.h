@@ -3,7 +3,7 @@
  * paxos_single_ops decides one value (the synod of Lamport, "Paxos made simple", section 2).
  * paxos_log_ops runs a sequence of instances, with a leader whose first phase covers all of them
  * (section 3). Each process is proposer, acceptor and learner. paxos_guest defines the vocabulary
- * for scenario files. docs/simulate/guests.md explains this folder. */
+ * for scenario files. docs/your-system/protocols.md explains this folder. */
 #ifndef EXAMPLES_PAXOS_H
 #define EXAMPLES_PAXOS_H
 

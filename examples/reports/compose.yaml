@@ -1,4 +1,4 @@
-# The application of docs/how-to/test-your-containers.md.
+# The application of docs/your-system/containers.md.
 name: reports
 x-app: &app
   build: .

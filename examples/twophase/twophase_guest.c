@@ -2,7 +2,7 @@
 #include "sim/guest.h"
 
 /* - two-phase commit as a guest: the scenario vocabulary with its help texts, and the functions
- * that implement it. docs/simulate/guests.md explains the parts of a guest. */
+ * that implement it. docs/your-system/protocols.md explains the parts of a guest. */
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 

@@ -1,5 +1,5 @@
 /* pingpong.c - a simulated run (a world) without a scenario file: two processes, one fault and a
- * trace. It uses only sim/sim.h and base/step.h. docs/simulate/simulator.md lists the available
+ * trace. It uses only sim/sim.h and base/step.h. docs/understand/simulator.md lists the available
  * faults.
  *
  *     build/examples/example_pingpong [SEED] */

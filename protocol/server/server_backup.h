@@ -10,7 +10,7 @@
  *   INSTALLING   the new tree replaces the old one, in memory and on disk (store_install). Then the
  *                server serves again, or looks for a leader
  *
- * Source: Apache Commands.SnapshotCommand, RestoreCommand; docs/how-to/recover.md. */
+ * Source: Apache Commands.SnapshotCommand, RestoreCommand; docs/operate/recover.md. */
 #ifndef PROTOCOL_SERVER_SERVER_BACKUP_H
 #define PROTOCOL_SERVER_SERVER_BACKUP_H
 

@@ -4,7 +4,7 @@
  * way that neither a correct server (Apache's included) nor a lost packet causes. Bytes that cannot
  * be decoded are no violation, because a corrupt disk or a later release can produce them. A link
  * can corrupt a packet, too, so a peer is named only after violations on several connections. See
- * docs/simulate/byzantine-zookeeper.md. */
+ * docs/byzantine/zookeeper.md. */
 #ifndef PROTOCOL_ZAB_ZAB_FAULTY_H
 #define PROTOCOL_ZAB_ZAB_FAULTY_H
 

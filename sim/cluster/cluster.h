@@ -1,5 +1,5 @@
 /* cluster.h - the guests whose servers are any unmodified program
- * (docs/simulate/your-servers.md). */
+ * (docs/your-system/servers.md). */
 #ifndef SIM_CLUSTER_CLUSTER_H
 #define SIM_CLUSTER_CLUSTER_H
 

@@ -1,5 +1,5 @@
 /* cluster_hosts.c - the options names= and others=, and the mistakes in the entries of hosts that
- * show only with a scenario (docs/simulate/images.md). */
+ * show only with a scenario (docs/your-system/containers.md). */
 #include "sim/cluster/cluster_in.h"
 
 #include "sim/programs/layer/layer.h"

@@ -1,6 +1,6 @@
 /* cluster_messages.c - requests and replies in Maelstrom's format.
  *
- * Source: doc/protocol.md and doc/workloads.md of Maelstrom; docs/simulate/your-servers.md has the
+ * Source: doc/protocol.md and doc/workloads.md of Maelstrom; docs/your-system/servers.md has the
  * extensions. */
 #include "sim/cluster/cluster_in.h"
 

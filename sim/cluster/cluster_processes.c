@@ -310,9 +310,9 @@ static const struct program_setup *prepare(struct guest_run *run, const struct p
 
     command = command == NULL ? programs_find(owner->programs, span_text(owner->group)) : command;
     if (command == NULL || command->kind != PROGRAM_APPLICATION) {
-        text_format(
-            why, "%s has no command; add --program %s=\"COMMAND\" (docs/simulate/your-servers.md)",
-            owner->process, owner->group);
+        text_format(why,
+                    "%s has no command; add --program %s=\"COMMAND\" (docs/your-system/servers.md)",
+                    owner->process, owner->group);
         return NULL;
     }
     if (parts_have_step(&(struct parts_owner){guest_programs(run), owner->process, "", false},

@@ -89,7 +89,7 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_FINDINGS] = FINDINGS_OPTION("stop after N findings"),
     [FUZZ_KNOWN] =
         KNOWN_OPTION("only count the findings whose titles contain a line of FILE, and search\n"
-                     "for others (docs/simulate/findings.md)"),
+                     "for others (docs/understand/findings.md)"),
     [FUZZ_PLAIN] = {"plain", 0, NULL,
                     "skip the extra runs that determine which faults a finding needs"},
     [FUZZ_BUDGET] =
@@ -97,7 +97,7 @@ static const struct cli_option fuzz_options[] = {
     [FUZZ_JOBS] = JOBS_OPTION("number of worker processes (default: one per core)"),
     [FUZZ_SAVE] =
         SAVE_OPTION("shrink the first finding of each group, and save it in DIR with its whole\n"
-                    "world; no existing file is replaced (docs/simulate/regressions.md)"),
+                    "world; no existing file is replaced (docs/understand/regressions.md)"),
     [FUZZ_VIEW] = {"view", 0, NULL,
                    "with --save: also write an interactive HTML page for each saved scenario"},
     [FUZZ_TABLE] = {"table", 0, "N",
@@ -662,7 +662,8 @@ const struct cli_command cli_sim_fuzz = {
         "is a world that\n"
         "fails a check. If more servers are Byzantine than the protocol claims to tolerate, a "
         "violation is\n"
-        "an `expected loss` instead, and does not affect the exit code (docs/simulate/bft.md).\n"
+        "an `expected loss` instead, and does not affect the exit code "
+        "(docs/byzantine/faults.md).\n"
         "Exit code: 0 no findings, 1 a check was violated, 2 invalid input or a warning,\n"
         "3 a world made no progress, nothing was tested or a shard is missing (--merge),\n"
         "5 a check is undecided, 70 an assertion failed, or the program crashed or hung.",
@@ -687,14 +688,14 @@ const struct cli_command cli_sim_fuzz = {
              "  --json            print JSON for scripts\n",
     .example = "terrarium sim fuzz --profile crash --budget 5m --save findings",
     CLI_OPTIONS(fuzz_options),
-    .page = "docs/simulate/fuzzing.md",
+    .page = "docs/failover/searches.md",
     .shared = &cli_scenario_options,
     .zookeeper_only = OPTION(SERVERS) | OPTION(STACKS),
     .topics =
         (const struct cli_topic[]){
-            {"Byzantine faults (docs/simulate/bft.md)",
+            {"Byzantine faults (docs/byzantine/faults.md)",
              OPTION(FAULTY) | OPTION(ONLY) | OPTION(ENUMERATE) | OPTION(TABLE) | OPTION(REPORT)},
-            {"many machines (docs/simulate/fuzzing.md)", OPTION(SHARD) | OPTION(MERGE)},
+            {"many machines (docs/failover/searches.md)", OPTION(SHARD) | OPTION(MERGE)},
             {0}},
     .help_protocol = help_protocol,
     .run = sim_fuzz_main,

@@ -268,6 +268,6 @@ const struct cli_command cli_sim_maelstrom = {
     .example = "terrarium sim maelstrom -w broadcast --bin ./node --node-count 5 --time-limit 20 "
                "--rate 10 --nemesis partition",
     CLI_OPTIONS(maelstrom_options),
-    .page = "docs/simulate/maelstrom.md",
+    .page = "docs/your-system/maelstrom.md",
     .run = sim_maelstrom_main,
 };

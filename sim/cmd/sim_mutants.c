@@ -247,7 +247,7 @@ static int sim_mutants_main(const struct cli_command *command, int argc, char **
     if (!any) {
         cli_error(guest->name,
                   "this protocol defines no deliberate bugs; add some (see "
-                  "docs/simulate/guests.md), or select another protocol with --guest NAME");
+                  "docs/your-system/protocols.md), or select another protocol with --guest NAME");
         return CLI_USAGE;
     }
     return stop_exit(result);
@@ -263,7 +263,7 @@ const struct cli_command cli_sim_mutants = {
                "deliberate bugs.",
     .example = "terrarium sim mutants --guest twophase",
     CLI_OPTIONS(mutants_options),
-    .page = "docs/simulate/guests.md",
+    .page = "docs/your-system/protocols.md",
     .shared = &cli_guest_options,
     .run = sim_mutants_main,
 };

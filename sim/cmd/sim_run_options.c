@@ -52,7 +52,7 @@ static const struct cli_option run_options[] = {
                    "run a range of seeds; stop at the first failure and show that run"},
     [RUN_NEARBY] = {"nearby", 0, "N|A..B",
                     "of a saved finding of programs, run only these nearby worlds, or with 0\n"
-                    "only the file itself (docs/simulate/regressions.md)"},
+                    "only the file itself (docs/understand/regressions.md)"},
     [RUN_KNOWN] =
         KNOWN_OPTION("only count the findings that FILE lists, as for `sim fuzz`, in a range of\n"
                      "seeds and in the worlds that follow a saved finding"),
@@ -60,7 +60,7 @@ static const struct cli_option run_options[] = {
     [RUN_BUDGET] =
         BUDGET_OPTION("time limit for the seeds of each file, such as 60s or 5m (default: none)"),
     [RUN_SAVE] = SAVE_OPTION("shrink the first failed seed of each group, and save it in DIR\n"
-                             "(docs/simulate/searches.md)"),
+                             "(docs/failover/searches.md)"),
     [RUN_JOBS] = JOBS_OPTION("distribute the seeds or the nearby worlds over N worker processes"),
     [RUN_TRACE] = {"trace", 0, "none|roles|messages|full",
                    "level of detail in the timeline (default: roles)"},

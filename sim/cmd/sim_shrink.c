@@ -295,7 +295,7 @@ const struct cli_command cli_sim_shrink = {
         "terrarium sim shrink scenarios/guests/canary/paxos_world_forgets_promise.scn --seed 24420 "
         "-o smallest.scn",
     CLI_OPTIONS(shrink_options_table),
-    .page = "docs/simulate/regressions.md",
+    .page = "docs/understand/regressions.md",
     .shared = &cli_scenario_options,
     .run = sim_shrink_main,
 };

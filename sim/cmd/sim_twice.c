@@ -107,7 +107,7 @@ static int play_pair(struct run *run, uint64_t seed, struct twice_sum *sum, FILE
     if (cli_traits().has_commands) {
         fputs(
             "  The usual causes are the instruction RDRAND, as in C++'s std::random_device, and a "
-            "file of the host that changes (docs/simulate/linux.md).\n",
+            "file of the host that changes (docs/understand/linux.md).\n",
             out);
     }
     return CLI_NOT_DETERMINISTIC;
@@ -249,7 +249,7 @@ const struct cli_command cli_sim_twice = {
                "Exit code: 0 the runs are identical, 2 invalid input, 4 the runs differ.",
     .example = "terrarium sim twice scenarios/failover/world.scn --seeds 1..1000",
     CLI_OPTIONS(twice_options),
-    .page = "docs/simulate/simulator.md",
+    .page = "docs/understand/simulator.md",
     .shared = &cli_scenario_options,
     .run = sim_twice_main,
 };

@@ -13,7 +13,7 @@
  *     isolation_check(&history, level, scratch, &result);
  *
  * Source: Adya, "Weak Consistency" (1999); Kingsbury and Alvaro, "Elle" (2020); Cerone and Gotsman,
- * "Analysing Snapshot Isolation" (2016); docs/simulate/transactions.md. */
+ * "Analysing Snapshot Isolation" (2016); docs/your-system/transactions.md. */
 #ifndef SIM_HISTORY_ISOLATION_H
 #define SIM_HISTORY_ISOLATION_H
 

@@ -18,12 +18,13 @@ enum {
 };
 static const struct cli_option options[OPTIONS] = {
     {"program", 0, "NAME=COMMAND",
-     "run an unmodified program (docs/simulate/programs.md): app=\"java -jar app.jar {hosts}\"\n"
+     "run an unmodified program (docs/your-system/applications.md): app=\"java -jar app.jar "
+     "{hosts}\"\n"
      "for the clients with program=app, or servers=WHAT or s3=WHAT, where WHAT is\n"
      "binary, binary:PATH, apache, apache:VERSION, apache:DIR or builtin; may be repeated"},
     {"programs", 0, "FILE",
      "read such commands from a file, with their configuration files and steps\n"
-     "(docs/simulate/your-servers.md); --program overrides its entries; may be repeated"},
+     "(docs/your-system/servers.md); --program overrides its entries; may be repeated"},
     {"program-memory", 0, "MIB",
      "end the run if a process of such a program uses more memory (default: 4096)"},
     {"accept-unsupported", 0, "NAME",
@@ -32,7 +33,7 @@ static const struct cli_option options[OPTIONS] = {
     {"check", 0, "COMMAND",
      "judge each world that passes with this command, which gets a folder with its\n"
      "output, files, history and znodes; exit code 1 and a message make a finding\n"
-     "(docs/simulate/properties.md)"},
+     "(docs/your-system/properties.md)"},
     {"guest", 0, "WHAT",
      "the protocol to test: a shared library (./lease.so), a program\n"
      "(\"python3 lease.py\") or the name of a built-in protocol"},

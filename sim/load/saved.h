@@ -1,5 +1,5 @@
 /* saved.h - what the replay of a saved finding needs, and what it should give
- * (docs/simulate/regressions.md). Its fields name programs, but never their commands. */
+ * (docs/understand/regressions.md). Its fields name programs, but never their commands. */
 #ifndef SIM_LOAD_SAVED_H
 #define SIM_LOAD_SAVED_H
 

@@ -1,5 +1,5 @@
 /* actions.h - finds the entries of a programs file that an operator can use
- * (docs/simulate/actions.md). */
+ * (docs/your-system/servers.md). */
 #ifndef SIM_PROGRAMS_ACTIONS_H
 #define SIM_PROGRAMS_ACTIONS_H
 

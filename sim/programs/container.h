@@ -1,5 +1,5 @@
 /* container.h - the entries `container`, `health`, `mount-options` and `networks`, with which a
- * host follows Docker's rules (docs/simulate/images.md).
+ * host follows Docker's rules (docs/your-system/containers.md).
  *
  * Each parser takes the words of an entry, and returns NULL or the first word that is invalid. */
 #ifndef SIM_PROGRAMS_CONTAINER_H

@@ -1,4 +1,4 @@
-/* first_start.h - the line `first-start` (docs/simulate/your-servers.md), and what it needs from
+/* first_start.h - the line `first-start` (docs/your-system/servers.md), and what it needs from
  * the simulator's machine. sim/cluster/cluster_first_start.c explains how it works. */
 #ifndef SIM_PROGRAMS_FIRST_START_H
 #define SIM_PROGRAMS_FIRST_START_H

@@ -1,5 +1,5 @@
 /* hosts.h - what a programs file says about the host of a program: its root, its volumes, its
- * names and its place in the order of starts (docs/simulate/images.md). */
+ * names and its place in the order of starts (docs/your-system/containers.md). */
 #ifndef SIM_PROGRAMS_HOSTS_H
 #define SIM_PROGRAMS_HOSTS_H
 

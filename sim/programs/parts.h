@@ -1,5 +1,5 @@
 /* parts.h - the configuration files and the steps that belong to a command
- * (docs/simulate/your-servers.md).
+ * (docs/your-system/servers.md).
  *
  * A command with parts runs behind a generated shell script. So the parts run inside the simulated
  * process, and its faults apply to them. */

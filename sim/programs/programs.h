@@ -1,4 +1,4 @@
-/* programs.h - unmodified programs as processes of a world (docs/simulate/programs.md).
+/* programs.h - unmodified programs as processes of a world (docs/your-system/applications.md).
  *
  * A scenario only names programs. Their commands come from the command line, as a `struct
  * programs`. This folder is portable; kernel/ and tracer/ run the programs, on x86-64 Linux. */

@@ -1,5 +1,5 @@
 /* closing.h - the three lines that end every search: its result, what it has tested, and the next
- * command (docs/simulate/verdicts.md). */
+ * command (docs/understand/verdicts.md). */
 #ifndef SIM_REPORT_CLOSING_H
 #define SIM_REPORT_CLOSING_H
 

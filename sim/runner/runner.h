@@ -219,7 +219,7 @@ struct run_delivered {
 };
 
 /* The Byzantine servers of a run, and how many of them the guest tolerates
- * (docs/simulate/bft.md). */
+ * (docs/byzantine/faults.md). */
 struct run_claim {
     bool made;                           /* otherwise `tolerated` is 0 */
     uint32_t servers, faulty, tolerated; /* the copies of a node count once */

@@ -24,7 +24,7 @@ static bool role_unknown(struct scn_parse *parse, struct span word)
     if (span_is(word, "honest")) {
         return scn_expected(parse,
                             "another role, because `honest` needs a protocol that declares "
-                            "`tolerates` (see docs/simulate/bft.md)",
+                            "`tolerates` (see docs/byzantine/faults.md)",
                             NULL);
     }
     nearest_init(&near, word);

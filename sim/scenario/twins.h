@@ -1,4 +1,4 @@
-/* twins.h - the meaning of `twin` and `round` lines (docs/simulate/bft.md). */
+/* twins.h - the meaning of `twin` and `round` lines (docs/byzantine/faults.md). */
 #ifndef SIM_SCENARIO_TWINS_H
 #define SIM_SCENARIO_TWINS_H
 

@@ -1,5 +1,5 @@
 /* verdict.h - the one function that decides whether a command passes.
- * (docs/simulate/verdicts.md) */
+ * (docs/understand/verdicts.md) */
 #ifndef SIM_SEARCH_VERDICT_H
 #define SIM_SEARCH_VERDICT_H
 

@@ -1,5 +1,5 @@
 /* templates.h - the layer of a run whose workload is a test template
- * (docs/simulate/templates.md). */
+ * (docs/your-system/scripts.md). */
 #ifndef SIM_TEMPLATES_TEMPLATES_H
 #define SIM_TEMPLATES_TEMPLATES_H
 

@@ -4,7 +4,7 @@
  * that reads uninitialised memory, sorts by pointers or reads past its input then behaves
  * differently. The first run writes a hash for each event to a journal, and the second is compared
  * with it. If they differ, both are repeated with the trace on around that event.
- * (docs/simulate/simulator.md, "Determinism") */
+ * (docs/understand/simulator.md, "Determinism") */
 #ifndef SIM_WORLD_TWICE_H
 #define SIM_WORLD_TWICE_H
 

@@ -1,4 +1,4 @@
-/* twin.h - twins: second processes with the identity of a server (docs/simulate/bft.md).
+/* twin.h - twins: second processes with the identity of a server (docs/byzantine/faults.md).
  *
  * A twin has the code and configuration of its original, and its own disk, clock, links and random
  * seed. Other processes cannot tell the two apart. Twins are numbered after all other processes,

@@ -8,7 +8,7 @@
 #include "sim/runner/builtin.h"
 
 /* Checks that are always on: X(NAME, "name", "guarantee"). Codes like EP-1 are explained in
- * docs/reference/guarantees.md and protocol/README.md. */
+ * docs/operate/guarantees.md and protocol/README.md. */
 #define ZK_CHECK_MAP(X)                                                                            \
     X(ONE_LEADER, "one-leader",                                                                    \
       "each epoch has one leader, only that leader proposes in it, and the zxid counter never "    \

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests that what a file or an option asks for counts only when it has happened (docs/simulate/verdicts.md).
+"""Tests that what a file or an option asks for counts only when it has happened (docs/understand/verdicts.md).
 
 usage: obligations.py PROGRAM
 """

@@ -30,7 +30,7 @@ expect 2 '^usage: terrarium COMMAND'
 expect 0 '^usage: terrarium COMMAND' --help
 expect 0 '^usage: terrarium COMMAND' help
 expect 0 '^usage: terrarium server ' help server
-expect 0 '^more: docs/reference/shell.md$' help cli
+expect 0 '^more: docs/reference/commands.md$' help cli
 expect 0 '^usage: terrarium sim COMMAND' help sim
 expect 0 '^usage: terrarium sim COMMAND' sim --help
 expect 2 '^usage: terrarium sim COMMAND' sim

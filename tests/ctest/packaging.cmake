@@ -8,10 +8,10 @@ terrarium_test(install.restart install 3 COMMAND tests/packaging/restart.sh buil
 terrarium_test(install.root_first install 5 SERVERS COMMAND tests/packaging/root_first.sh build/terrarium-server .)
 
 set(tutorial tests/packaging/tutorial.sh build/terrarium)
-terrarium_test(tutorial.failover install 2 COMMAND ${tutorial} docs/how-to/write-a-failover-scenario.md)
-terrarium_test(tutorial.glomers slow 25 COMMAND ${tutorial} docs/how-to/gossip-glomers.md)
-terrarium_test(tutorial.database programs 70 COMMAND ${tutorial} docs/how-to/test-your-database.md)
-terrarium_test(tutorial.bft_server programs 900 COMMAND ${tutorial} docs/how-to/test-your-bft-server.md)
+terrarium_test(tutorial.failover install 2 COMMAND ${tutorial} docs/failover/tutorial.md)
+terrarium_test(tutorial.glomers slow 25 COMMAND ${tutorial} docs/your-system/maelstrom.md)
+terrarium_test(tutorial.database programs 70 COMMAND ${tutorial} docs/your-system/tutorial.md)
+terrarium_test(tutorial.bft_server programs 900 COMMAND ${tutorial} docs/byzantine/servers.md)
 
 terrarium_test(shipped.prefix shipped 90 NEEDS build.shipped COMMAND tests/packaging/prefix.sh build-shipped --whole)
 terrarium_test(shipped.library shipped 120 NEEDS build.shipped COMMAND tests/packaging/library.sh build-shipped --whole)

@@ -1,4 +1,4 @@
-"""Takes and restores backups as docs/how-to/recover.md describes. usage: backup_guide.py [PROGRAM]"""
+"""Takes and restores backups as docs/operate/recover.md describes. usage: backup_guide.py [PROGRAM]"""
 import json
 import os
 import shutil

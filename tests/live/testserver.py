@@ -1,4 +1,4 @@
-"""Tests `terrarium test-server` against docs/simulate/test-server.md, with real clients. usage: testserver.py [PROGRAM]
+"""Tests `terrarium test-server` against docs/your-system/test-server.md, with real clients. usage: testserver.py [PROGRAM]
 
 Each command is checked by its effect on kazoo clients. The test then prints the startup time, the memory use, and
 the time for a hundred tests that each start with a fresh ensemble.

@@ -1,7 +1,7 @@
 """Servers verify each other's host names, and `server --check` predicts their verdict.
 
 usage: tls_hosts.py PROGRAM [PREVIOUS]. With the program of the previous release, it instead upgrades the installation of
-docs/how-to/three-hosts.md, with TLS, one server at a time. resolver.c resolves the names, and only 127.0.0.1 is used.
+docs/operate/tutorial.md, with TLS, one server at a time. resolver.c resolves the names, and only 127.0.0.1 is used.
 """
 import os
 import re
@@ -135,7 +135,7 @@ class Writer(threading.Thread):
 
 def upgrade(program, name, keys, trust='ca.crt', step=None):
     """`step` changes a server's files as --check says; None: it must ask for nothing."""
-    guide = re.findall(r'^(?:tickTime|initLimit|syncLimit|autopurge\.\w+)=.*\n', read(ROOT + '/docs/how-to/three-hosts.md'), re.M)[:4]
+    guide = re.findall(r'^(?:tickTime|initLimit|syncLimit|autopurge\.\w+)=.*\n', read(ROOT + '/docs/operate/tutorial.md'), re.M)[:4]
     with Hosts(name, program, keys, ''.join(guide) + RECONFIG, trust) as hosts:
         for server in hosts.servers:
             hosts.start(server, command=[PREVIOUS, 'server', hosts.config(server)])

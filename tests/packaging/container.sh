@@ -159,7 +159,7 @@ kill $pid
 wait $pid
 pid=
 
-# An ensemble for tests in a container, as docs/simulate/test-server.md starts it.
+# An ensemble for tests in a container, as docs/your-system/test-server.md starts it.
 base=$(python3 "$source/tests/support/ports.py" --in-a-row 4)
 rm -f out err
 enter -- "$TERRARIUM" test-server --host localhost --control "$base" --port-base $((base + 1)) >out 2>err &

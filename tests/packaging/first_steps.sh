@@ -1,6 +1,6 @@
 #!/bin/sh
 # What a new user types, for tools/bare_debian: the README's two commands, the scenario that the demo suggests, and the first
-# three steps of docs/how-to/test-your-application.md. It installs packages with sudo.
+# three steps of docs/your-system/applications.md. It installs packages with sudo.
 set -eu
 cd "$(dirname "$0")/../.."
 . tests/support/lib.sh

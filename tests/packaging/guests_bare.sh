@@ -28,13 +28,13 @@ mkdir "$root/trial"
 for config in Server Config Development; do
     (cd "$build" && cpack -G DEB --config CPack$config.cmake -B "$root/packages")
 done >"$root/trial/cpack.log"
-cp tests/packaging/play_page.py docs/how-to/test-your-protocol.md "$root/trial/"
+cp tests/packaging/play_page.py docs/your-system/protocols.md "$root/trial/"
 git clone -q --bare . "$root/trial/terrarium.git"
 
 run 'apt-get update -qq; apt-get install -y -qq --no-install-recommends /packages/*.deb'
 run 'apt-get install -y -qq --no-install-recommends gcc libc6-dev make cmake pkg-config gnuplot-nox python3'
 echo '== the page, as it is printed'
-run 'cd /trial; python3 play_page.py test-your-protocol.md "In Python, Go or Java"'
+run 'cd /trial; python3 play_page.py protocols.md "In Python, Go or Java"'
 echo '== in other languages, and from a git URL'
 # Only the last project compiles Terrarium itself, and so needs its toolchain.
 [ -d "$root/opt/toolchain" ] || DESTDIR=$root tools/install_toolchain /opt/toolchain

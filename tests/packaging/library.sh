@@ -19,7 +19,7 @@ cd "$work" || exit 70
 
 # --- the C part of the how-to; tests/wide/sdk.sh runs the rest. TERRARIUM is the program here, and a repository below. ---
 TERRARIUM=$prefix/bin/terrarium env -u CMAKE_PREFIX_PATH python3 "$source/tests/packaging/play_page.py" \
-    "$source/docs/how-to/test-your-protocol.md" 'In Python, Go or Java' || complain 'the output differs from test-your-protocol.md'
+    "$source/docs/your-system/protocols.md" 'In Python, Go or Java' || complain 'the output differs from protocols.md'
 
 # --- TERRARIUM selects an installation that is not on PATH ---
 terrarium sim new elsewhere >/dev/null

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs the commands of docs/how-to/three-hosts.md on three Debian hosts, each with the default `127.0.1.1 NAME` line for
+# Runs the commands of docs/operate/tutorial.md on three Debian hosts, each with the default `127.0.1.1 NAME` line for
 # itself. Root starts the first server, and the service user runs it afterwards. Finally a package is purged, and the data
 # must remain. Each host is a copy of this system's root, with its own PID and network namespaces.
 # usage: three_hosts.sh PACKAGE (as root; exit code 77: it cannot run here)
@@ -13,7 +13,7 @@ if [ "${2:-}" != inside ]; then
     trap 'rm -rf "$work"' EXIT
     cp "$1" "$work/terrarium.deb" || exit 2
     source=$(dirname "$0")/../..
-    cp "$source/docs/how-to/three-hosts.md" "$work/page.md" || exit 2
+    cp "$source/docs/operate/tutorial.md" "$work/page.md" || exit 2
     cp "$source/docs/operate/questions.md" "$source/tests/packaging/play_page.py" "$work" || exit 2
     unshare --mount --net --pid --fork --kill-child --mount-proc "$0" "$work" inside
     exit

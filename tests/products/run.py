@@ -117,7 +117,7 @@ def kafka_sasl(program, directory):
 
 
 def migrate(hosts, product, kind):
-    """Follows docs/how-to/from-apache.md: one host at a time, the leader last."""
+    """Follows docs/operate/from-apache.md: one host at a time, the leader last."""
     leader = hosts.wait_served()
     for server in sorted(hosts.servers, key=lambda server: server == leader):
         hosts.stop(server)

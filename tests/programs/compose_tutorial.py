@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/how-to/test-your-containers.md, as an ordinary user with podman.
+"""Follows docs/your-system/containers.md, as an ordinary user with podman.
 
 Podman builds the application from its Dockerfile. Images from this machine's programs replace the published ones.
 
@@ -95,7 +95,7 @@ def expect_shown(block, output):
 
 
 def tutorial(work):
-    page = Path(ROOT, 'docs/how-to/test-your-containers.md').read_text()
+    page = Path(ROOT, 'docs/your-system/containers.md').read_text()
     [functions], [fix], [created, finding, stale, confirmed] = (
         re.findall(f'(?s)```{kind}\n(.*?)```', page) for kind in ('bash', 'python', 'text'))
     [name, *words] = shlex.split(re.search('^terrarium sim new (.*)', page, re.MULTILINE)[1])

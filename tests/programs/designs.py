@@ -157,7 +157,7 @@ CORRECT = [
         lines='warmup 0s optional\nat 1s pause n1 for 1ms\nsometimes expect printed n1 "NullPointer"\nrun 4s\n'),
 ]
 
-# These are broken, but pass. docs/simulate/exits.md states each limit.
+# These are broken, but pass. docs/understand/findings.md states each limit.
 LIMITS = [
     Row('follower_refuses_for_ever', PASS, 'refuses'),
     Row('wrong_refusal_of_cas', PASS, 'wrong-cas', lines=RESTART.replace('300ms', '50ms')),

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests each row of the table in docs/simulate/exits.md. usage: exits.py PROGRAM [CHECK...]"""
+"""Tests each row of the table in docs/understand/findings.md. usage: exits.py PROGRAM [CHECK...]"""
 import re
 from pathlib import Path
 

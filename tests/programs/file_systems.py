@@ -190,7 +190,7 @@ def compare(system):
     print(f'{system}: {dict(counts)}')
     check(counts[IMPOSSIBLE] + counts[UNEXPLAINED] == 0, f'the model differs from {system}')
     for kind in counts.keys() - {SAME}:
-        expect_text('the manual', Path(ROOT, 'docs/simulate/linux.md').read_text(), rf'\| {kind}')
+        expect_text('the manual', Path(ROOT, 'docs/understand/linux.md').read_text(), rf'\| {kind}')
 
 
 # ---- faults ----

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests docs/simulate/findings.md: a user's properties, the explanation of a finding, and the ways to look into it.
+"""Tests docs/understand/findings.md: a user's properties, the explanation of a finding, and the ways to look into it.
 
 usage: findings.py PROGRAM [CHECK...]
 """

@@ -19,7 +19,7 @@ LIBRARY = '/usr/lib/libvoidstar.so'
 
 def manual(start, instead=None):
     """Runs the command of the manual that begins so."""
-    text = Path(ROOT, 'docs/simulate/linux.md').read_text().replace('\\\n', '')
+    text = Path(ROOT, 'docs/understand/linux.md').read_text().replace('\\\n', '')
     execute('sh', '-c', (instead or start) + re.search(f'^{start}(.*)', text, re.MULTILINE)[1])
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Finds the two deliberate bugs of the job queue in docs/how-to/test-your-application.md, and none without them.
+"""Finds the two deliberate bugs of the job queue in docs/your-system/applications.md, and none without them.
 
 usage: jobs.py PROGRAM [CHECK...]
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/how-to/find-blind-spots.md. usage: recipes.py PROGRAM [CHECK...]"""
+"""Runs the commands of docs/understand/verdicts.md. usage: recipes.py PROGRAM [CHECK...]"""
 import os
 import re
 import shutil
@@ -8,7 +8,7 @@ from pathlib import Path
 from harness import PROGRAM, execute, main, sim
 from support.checks import ROOT, expect, expect_text
 
-PAGE = Path(ROOT, 'docs/how-to/find-blind-spots.md').read_text()
+PAGE = Path(ROOT, 'docs/understand/verdicts.md').read_text()
 BUILD_GO, BUILD_C, SEARCH, ARCHIVE, JVM_OPTIONS = re.findall(r'(?ms)^```\w*\n(.*?)^```$', PAGE)
 # Each server ends abruptly just after a disk error, and has one block that cannot run.
 IN_C = '''#include <fcntl.h>

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests the entries of docs/simulate/images.md, with roots that are made from this machine's programs.
+"""Tests the entries of docs/your-system/containers.md, with roots that are made from this machine's programs.
 
 usage: roots.py PROGRAM [CHECK...]
 """

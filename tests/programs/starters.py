@@ -174,7 +174,7 @@ def padding():
 
 
 def scripts():
-    """The steps of docs/how-to/test-with-scripts.md."""
+    """The steps of docs/your-system/scripts.md."""
     home = Path.cwd()
     home.chmod(0o755)
     os.mkdir('scripts')

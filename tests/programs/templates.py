@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests the test templates of docs/simulate/templates.md. usage: templates.py PROGRAM [CHECK...]"""
+"""Tests the test templates of docs/your-system/scripts.md. usage: templates.py PROGRAM [CHECK...]"""
 import re
 import shutil
 from pathlib import Path

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests docs/simulate/linux.md: stalls, switches at locks, and incidental calls.
+"""Tests docs/understand/linux.md: stalls, switches at locks, and incidental calls.
 
 usage: threads.py PROGRAM [CHECK...]
 """

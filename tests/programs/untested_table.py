@@ -123,7 +123,7 @@ class Fix:
 @dataclass
 class Limit:
     """The cell passes, because its input is also that of a valid, smaller test.
-    docs/simulate/verdicts.md lists these limits."""
+    docs/understand/verdicts.md lists these limits."""
     why: str
     cell: Search | Fix
 

@@ -237,7 +237,7 @@ run 20s
         self.assertGreaterEqual(sight[2], 2)
 
     def test_the_examples_of_the_manual_hold(self):
-        blocks = (SOURCE / "docs/simulate/services.md").read_text().split("```")[1::2]
+        blocks = (SOURCE / "docs/your-system/protocols.md").read_text().split("```")[1::2]
         examples = [block for block in blocks if "\nwithin" in block and "[calm]" not in block]
         self.assertEqual(len(examples), 2)
         for example in examples:

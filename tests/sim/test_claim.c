@@ -1,4 +1,4 @@
-/* The runner's side of a guest's claim to tolerate Byzantine servers (docs/simulate/bft.md). */
+/* The runner's side of a guest's claim to tolerate Byzantine servers (docs/byzantine/faults.md). */
 #include "base/array.h"
 #include "base/ensure.h"
 #include "sim/byzantine.h"

@@ -1,4 +1,4 @@
-/* Tests the rules for the commands of a test template (docs/simulate/templates.md). */
+/* Tests the rules for the commands of a test template (docs/your-system/scripts.md). */
 #include "sim/templates/templates_rules.h"
 
 #include <check.h>

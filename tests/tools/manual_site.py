@@ -15,8 +15,8 @@ from support.checks import ROOT, check, expect, expect_text, run_checks
 SEARCHES = {
     'session timeout': ['source/protocol/connections/index.html', 'reference/configuration.html'],
     'fsync': ['source/protocol/store/index.html'],
-    'twins': ['simulate/bft.html'],
-    '--no-strict': ['simulate/verdicts.html'],
+    'twins': ['byzantine/faults.html'],
+    '--no-strict': ['understand/verdicts.html'],
     'terrarium.maxNodes': ['reference/configuration.html'],
     '分布式锁': ['tour/lock.html'],
 }

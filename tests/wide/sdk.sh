@@ -28,16 +28,16 @@ mkdir -p repository "$HOME/.m2/repository/org"
 find "$HOME/.m2/repository" -mindepth 1 -maxdepth 1 ! -name invalid -exec ln -s {} repository/ \;
 
 echo '== the how-tos'
-for page in client protocol; do
+for page in test-server protocols; do
     mkdir "$page"
-    (cd "$page" && python3 "$source/tests/packaging/play_page.py" "$source/docs/how-to/test-your-$page.md")
+    (cd "$page" && python3 "$source/tests/packaging/play_page.py" "$source/docs/your-system/$page.md")
     jar=repository/invalid/terrarium/terrarium-sdk/$version/terrarium-sdk-$version.jar
     mv "$jar" sdk.jar
     rm -r repository/invalid "modules/terrarium.invalid/sdk@v$version" modules/cache/download/terrarium.invalid
 done
 
 mkdir bft
-(cd bft && python3 "$source/tests/packaging/play_page.py" "$source/docs/how-to/fuzz-your-bft-protocol.md")
+(cd bft && python3 "$source/tests/packaging/play_page.py" "$source/docs/byzantine/tutorial.md")
 
 echo '== the jar has Java 8 bytecode'
 mkdir classes
@@ -51,7 +51,7 @@ git init -q clone
 cp -r "$source/sdk" clone/
 git -C clone add sdk
 git -C clone -c user.name=test -c user.email=test@terrarium.invalid -c commit.gpgsign=false commit -q -m sdk
-PATH=$work/client/venv/bin:$PATH
+PATH=$work/test-server/venv/bin:$PATH
 pip uninstall -q -y terrarium-sdk
 pip wheel -q -w dist "git+file://$work/clone#subdirectory=sdk/python"
 pip install -q --no-index "dist/terrarium_sdk-$version-py3-none-any.whl"

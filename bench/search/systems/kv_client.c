@@ -1,6 +1,6 @@
 /* kv_client.c - the client program that makes a ZooKeeper ensemble a `kv` service.
  *
- * It reads the requests of docs/simulate/your-servers.md, and keeps one session for each server.
+ * It reads the requests of docs/your-system/servers.md, and keeps one session for each server.
  * A key is a znode whose data is the value. Each read follows a sync, so it is linearizable. */
 #include "base/ensure.h"
 #include "base/json.h"

@@ -1,4 +1,4 @@
-/* bench_load.h - many sessions that keep a service busy (docs/operate/bench.md).
+/* bench_load.h - many sessions that keep a service busy (docs/benchmark/tutorial.md).
  *
  * The shell's client opens each session, logs in and reconnects. In between, the load borrows its
  * socket and writes frames itself, since it must use little CPU beside the servers that it

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#define MANUAL " (docs/simulate/actions.md)\n"
+#define MANUAL " (docs/your-system/servers.md)\n"
 
 static bool named_action_fits(const struct scenario *scenario, const struct programs *programs,
                               const struct scn_line *line)

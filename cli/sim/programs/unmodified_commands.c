@@ -488,7 +488,7 @@ static bool parse_action(struct command_room *buffer, const char *here, const ch
         span_is(word, "upgrade") || span_is(word, "as") || span_is(word, "for") ||
         span_is(word, "optional")) {
         return refuse(buffer, "this word has a meaning already; choose another name, or use "
-                              "node.leave, node.join or node.next (docs/simulate/actions.md)");
+                              "node.leave, node.join or node.next (docs/your-system/servers.md)");
     }
     part->kind = PART_ACTION;
     if (!parse_command(buffer, here, binding, strcspn(binding, "="), false, &part->command)) {
@@ -527,12 +527,12 @@ bool unmodified_parse_part(const struct unmodified_source *source, const char *b
         return parse_action(buffer, source->here, binding, part);
     }
     if (owner_len == 0 || owner_len > COMMAND_BYTES || part->kind == PART_ACTION) {
-        return refuse(buffer,
-                      "expected NAME, NAME.file, NAME.prepare, NAME.init or NAME.form before the = "
-                      "(docs/simulate/your-servers.md), NAME.tests (docs/simulate/templates.md), "
-                      "an entry such as NAME.root (docs/simulate/images.md), or action.NAME, "
-                      "NAME.leave, NAME.join, "
-                      "NAME.next or NAME.rollback (docs/simulate/actions.md)");
+        return refuse(
+            buffer, "expected NAME, NAME.file, NAME.prepare, NAME.init or NAME.form before the = "
+                    "(docs/your-system/servers.md), NAME.tests (docs/your-system/scripts.md), "
+                    "an entry such as NAME.root (docs/your-system/containers.md), or action.NAME, "
+                    "NAME.leave, NAME.join, "
+                    "NAME.next or NAME.rollback (docs/your-system/servers.md)");
     }
     memcpy(buffer->text, binding, owner_len);
     if (is_server_name(buffer->text) && part->kind < PART_NEXT) {

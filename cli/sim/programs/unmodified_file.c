@@ -176,7 +176,7 @@ static bool take_exact(struct reading *reading, const char *place, char *line, s
 
     if (!unquote(value)) {
         cli_error(place, "expected a text in double quotes after :=, in which a backslash begins "
-                         "\\n, \\\\, \\\" or \\xHH (docs/simulate/your-servers.md)");
+                         "\\n, \\\\, \\\" or \\xHH (docs/your-system/servers.md)");
         return false;
     }
     if (span_is(span_make(line, len), "{here}")) {
@@ -285,7 +285,7 @@ static bool take_entry(struct reading *reading, char *line)
     }
     if (len == 0 || *sign != '=') {
         cli_error(place, "expected NAME = COMMAND at the start of the line; indent only the lines "
-                         "that continue a command or a file (docs/simulate/your-servers.md)");
+                         "that continue a command or a file (docs/your-system/servers.md)");
         name_odd_space(place, line);
         return false;
     }
@@ -347,7 +347,7 @@ static bool take_entries(struct reading *reading)
     }
     if (count == 0) {
         cli_error(reading->source.file,
-                  "the file has no line NAME = COMMAND (docs/simulate/your-servers.md)");
+                  "the file has no line NAME = COMMAND (docs/your-system/servers.md)");
         name_odd_space(reading->source.file, start);
     }
     return count > 0;

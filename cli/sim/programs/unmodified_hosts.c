@@ -1,4 +1,4 @@
-/* unmodified_hosts.c - checks the entries that describe a host (docs/simulate/images.md). Each is a
+/* unmodified_hosts.c - checks the entries that describe a host (docs/your-system/containers.md). Each is a
  * list of words. */
 #include "cli/sim/programs/unmodified.h"
 
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#define MANUAL          " (docs/simulate/images.md)"
+#define MANUAL          " (docs/your-system/containers.md)"
 #define PLAIN_SIGNS     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 #define ADDRESS_SIGNS   "0123456789abcdefABCDEF.:"
 #define DISK_PATH_BYTES 200u

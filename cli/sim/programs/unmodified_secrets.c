@@ -142,7 +142,7 @@ bool unmodified_fill_secrets(const char *place, char **word)
     }
     if (folder == NULL) {
         cli_error(place, "{secret:NAME} needs a line `{secrets} = FOLDER` before it "
-                         "(docs/simulate/secrets.md)");
+                         "(docs/your-system/servers.md)");
         return false;
     }
     out = open_memstream(&filled, &size);

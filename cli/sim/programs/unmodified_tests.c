@@ -1,5 +1,5 @@
 /* unmodified_tests.c - finds the test commands in the folder of NAME.tests, and names the mistakes
- * that would keep one of them from running (docs/simulate/templates.md). */
+ * that would keep one of them from running (docs/your-system/scripts.md). */
 #define _GNU_SOURCE
 #include "cli/sim/programs/unmodified.h"
 
@@ -26,7 +26,7 @@
 #define NAME_BYTES   100u
 #define NAME_SIGNS   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.+"
 #define HELPER       "helper_"
-#define MANUAL       " (docs/simulate/templates.md)"
+#define MANUAL       " (docs/your-system/scripts.md)"
 
 struct listing {
     const char *place;

@@ -105,6 +105,6 @@ bool unmodified_gain_mounts(const char *place)
     }
     cli_error(place, "a root needs a mount namespace, but `unshare --map-root-user --mount true` "
                      "fails; install util-linux, and allow user namespaces "
-                     "(docs/simulate/images.md)");
+                     "(docs/your-system/containers.md)");
     return false;
 }

@@ -1,5 +1,5 @@
 /* realnet.h - runs a scenario file with real processes: `sim run --live`
- * (docs/simulate/live-scenarios.md).
+ * (docs/failover/real-processes.md).
  *
  * Each server is `terrarium server` of this same executable, and each client is the protocol's
  * client with real sockets. Each has its own network namespace; the stage forwards the packets

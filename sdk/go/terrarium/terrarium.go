@@ -7,7 +7,7 @@
 // A test fails if one of its faults never fired. Begin a command with "optional" if it need not fire.
 //
 // The terrarium program must be on PATH, or the environment variable TERRARIUM must contain its path. Terrarium's
-// docs/simulate/test-server.md lists the fault injection commands.
+// docs/your-system/test-server.md lists the fault injection commands.
 package terrarium
 
 import (

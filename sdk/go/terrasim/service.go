@@ -1,4 +1,4 @@
-// This file has the requests and replies of a service. Terrarium's docs/simulate/services.md defines the operations.
+// This file has the requests and replies of a service. Terrarium's docs/your-system/protocols.md defines the operations.
 
 package terrasim
 

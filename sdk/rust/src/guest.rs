@@ -160,7 +160,7 @@ impl<N: Node> Guest<N> {
     }
 
     /// Declares how the protocol deals with Byzantine nodes, as in
-    /// `json!({"tolerates": "third", "round": "view"})`. Terrarium's `docs/simulate/bft.md` lists the members.
+    /// `json!({"tolerates": "third", "round": "view"})`. Terrarium's `docs/byzantine/faults.md` lists the members.
     /// The simulator receives them as they are, and rejects those that it does not know.
     #[track_caller]
     pub fn byzantine(mut self, members: Value) -> Self {
@@ -198,7 +198,7 @@ impl<N: Node> Guest<N> {
         self.byzantine(json!({"resigns": true}))
     }
 
-    /// Adds lines to the template for random worlds, which Terrarium's `docs/simulate/guests.md` describes.
+    /// Adds lines to the template for random worlds, which Terrarium's `docs/your-system/protocols.md` describes.
     pub fn worlds(self, lines: &[&str]) -> Self {
         self.extend("worlds", lines.iter().copied())
     }

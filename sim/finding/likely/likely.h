@@ -5,7 +5,7 @@
  * that end in the same violation. The first moments are evenly spaced; further ones are added where
  * the share changes most, down to a single instant. All moments use the same seeds for their
  * copies, so that two neighbours differ only by what happened between them.
- * (docs/how-to/walk-through-a-run.md, "When it became likely")
+ * (docs/understand/tutorial.md, "When it became likely")
  *
  * The caller may distribute the copies among any number of processes:
  *

@@ -1,7 +1,7 @@
 /* line_pattern.h - expands the patterns from which the generators write scenario lines.
  *
  *   #         the next of the caller's numbers
- *   [1..50]   a random choice, as in a guest's `worlds` (docs/simulate/guests.md)
+ *   [1..50]   a random choice, as in a guest's `worlds` (docs/your-system/protocols.md)
  *   <server>  what the generator's placeholder of that name prints */
 #ifndef SIM_GENERATE_RANDOM_LINE_PATTERN_H
 #define SIM_GENERATE_RANDOM_LINE_PATTERN_H

@@ -3,7 +3,7 @@
  * A step applies its input, and then runs the program's threads one at a time until all of them
  * wait. Time, randomness, sockets, pipes and waiting exist only in this model. Linux still manages
  * memory, signal handlers and the numbers of descriptors, and a private tmpfs is the page cache of
- * the simulated disk. docs/simulate/linux.md lists what is modelled. */
+ * the simulated disk. docs/understand/linux.md lists what is modelled. */
 #ifndef SIM_PROGRAMS_KERNEL_KERNEL_H
 #define SIM_PROGRAMS_KERNEL_KERNEL_H
 

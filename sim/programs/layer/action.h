@@ -1,5 +1,5 @@
 /* action.h - what an operator does: named commands, changes of membership, and upgrades
- * (docs/simulate/actions.md). */
+ * (docs/your-system/servers.md). */
 #ifndef SIM_PROGRAMS_LAYER_ACTION_H
 #define SIM_PROGRAMS_LAYER_ACTION_H
 

@@ -1,5 +1,5 @@
 /* decisions.h - the decisions of unmodified servers: the lines that match the first `agree` pattern
- * of the scenario. See docs/simulate/bft.md. */
+ * of the scenario. See docs/byzantine/faults.md. */
 #ifndef SIM_PROGRAMS_LAYER_DECISIONS_H
 #define SIM_PROGRAMS_LAYER_DECISIONS_H
 

@@ -1,5 +1,5 @@
 /* exit.c - the one rule for the end of an unmodified program, or of one of its processes.
- * docs/simulate/exits.md has the same table. */
+ * docs/understand/findings.md has the same table. */
 #include "sim/programs/layer/exits.h"
 
 #include "sim/programs/hosts.h"

@@ -1,4 +1,4 @@
-/* layer.h - the layer of a run that has unmodified programs (docs/simulate/programs.md).
+/* layer.h - the layer of a run that has unmodified programs (docs/your-system/applications.md).
  *
  * It keeps what they print, and evaluates the conditions about that (output.h). It judges their
  * exits, starts them again, and finds servers that hang (exits.h). The runner calls it through
@@ -74,7 +74,7 @@ bool guest_was_stalled(const struct guest_run *run, uint32_t process, uint64_t s
 void guest_thread_stalls(struct guest_run *run, uint32_t process, const char *words,
                          uint64_t time_us);
 
-/* ---- the actions of an operator (docs/simulate/actions.md) ---- */
+/* ---- the actions of an operator (docs/your-system/servers.md) ---- */
 
 /* Like programs_fill, with the guest's placeholders. `target` may be SIM_NONE. */
 typedef const struct program_setup *operator_fill(struct guest_run *run, uint32_t target,
@@ -89,7 +89,7 @@ bool guest_has_mixed_versions(const struct guest_run *run);
 /* Has the server begun to join with an empty disk, at any time? */
 bool guest_was_replaced(const struct guest_run *run, uint32_t process);
 
-/* ---- exits and hangs (docs/simulate/exits.md) ---- */
+/* ---- exits and hangs (docs/understand/findings.md) ---- */
 
 /* Is the host up, or does its first start come at this instant? */
 bool guest_host_runs(const struct guest_run *run, uint32_t process);

@@ -1,4 +1,4 @@
-/* listeners.c - judges a server that cannot be asked by its ports (docs/simulate/exits.md). */
+/* listeners.c - judges a server that cannot be asked by its ports (docs/understand/findings.md). */
 #include "sim/programs/layer/exits.h"
 
 static bool list_has(const struct life_ports *ports, uint32_t port)

@@ -1,4 +1,4 @@
-/* order.h - the entries `ready`, `health`, `after` and `once` (docs/simulate/images.md). */
+/* order.h - the entries `ready`, `health`, `after` and `once` (docs/your-system/containers.md). */
 #ifndef SIM_PROGRAMS_LAYER_ORDER_H
 #define SIM_PROGRAMS_LAYER_ORDER_H
 

@@ -1,5 +1,5 @@
 /* runner_decisions.h - follows which server has decided which key, and counts the lone decisions
- * (docs/simulate/bft.md). A key is a height, or the key of an `agree` pattern. */
+ * (docs/byzantine/faults.md). A key is a height, or the key of an `agree` pattern. */
 #ifndef SIM_RUNNER_BYZANTINE_RUNNER_DECISIONS_H
 #define SIM_RUNNER_BYZANTINE_RUNNER_DECISIONS_H
 

@@ -2,7 +2,7 @@
  *
  * An obligation is a line, or one part of a line, such as an option or a named check. Only the code
  * that has the effect meets it. run_review reports those that are still open at the end, so a
- * forgotten call causes a false warning, and never a false pass (docs/simulate/verdicts.md). */
+ * forgotten call causes a false warning, and never a false pass (docs/understand/verdicts.md). */
 #ifndef SIM_RUNNER_EVIDENCE_RUNNER_OBLIGATIONS_H
 #define SIM_RUNNER_EVIDENCE_RUNNER_OBLIGATIONS_H
 

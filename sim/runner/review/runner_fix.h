@@ -1,6 +1,6 @@
 /* runner_fix.h - what a run of a saved finding owes before its pass is evidence for a fix.
  *
- * The rule is the same for all kinds of systems (docs/simulate/regressions.md):
+ * The rule is the same for all kinds of systems (docs/understand/regressions.md):
  *  - its faults were injected;
  *  - the very check, assertion or expectation that was violated has judged something;
  *  - after a crash or an `unreachable`, which judge nothing, the workload ran after the faults;

@@ -1,5 +1,5 @@
 /* confirm.h - is the bug of a saved finding fixed? After its file has passed, this runs the world
- * that the search reported, and the nearby worlds of both (docs/simulate/regressions.md). */
+ * that the search reported, and the nearby worlds of both (docs/understand/regressions.md). */
 #ifndef SIM_SOURCE_NEARBY_CONFIRM_H
 #define SIM_SOURCE_NEARBY_CONFIRM_H
 

@@ -1,5 +1,5 @@
 /* zk_commands.c - the check `commands`: a server responds once to an operator's command, and the
- * response agrees with the effect. Source: docs/operate/admin.md, docs/how-to/recover.md.
+ * response agrees with the effect. Source: docs/operate/admin.md, docs/operate/recover.md.
  *
  * Access control and rate limits are not modelled, so the statuses 401, 403 and 429 are accepted.
  * Exempt: runs with Byzantine servers, and the files of a server whose disk a fault has

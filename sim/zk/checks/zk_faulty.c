@@ -1,5 +1,5 @@
 /* zk_faulty.c - what honest servers and clients have lost to Byzantine servers, as violations of
- * `committed-kept` and `prefix` (docs/simulate/byzantine-zookeeper.md).
+ * `committed-kept` and `prefix` (docs/byzantine/zookeeper.md).
  *
  * A Byzantine server's trace events say nothing about what the others have received. So a loss is
  * judged by witnesses: every later epoch must have what an honest server has served, and what was

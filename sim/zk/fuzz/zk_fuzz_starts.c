@@ -1,7 +1,7 @@
 /* zk_fuzz_starts.c - calm worlds in which a server starts with files that an operator or a disk has
  * changed. It must either exit, or serve all of its data.
  *
- * Source: protocol/store/README.md, docs/how-to/recover.md. */
+ * Source: protocol/store/README.md, docs/operate/recover.md. */
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_features.h"
 

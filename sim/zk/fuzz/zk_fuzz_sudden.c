@@ -158,7 +158,7 @@ static void name_servers(const struct fuzz *fuzz, uint64_t servers, struct text 
 static uint64_t deadline_ms(const struct fuzz *fuzz, const struct fuzz_pace *pace,
                             uint64_t meddlers)
 {
-    /* docs/reference/guarantees.md, "A connected quorum serves". Servers that have frozen cost only
+    /* docs/operate/guarantees.md, "A connected quorum serves". Servers that have frozen cost only
      * one attempt together. One that began during the faults may have doubled up to initLimit. */
     const uint64_t patience_ms =
         MIN(MAX(PATIENCE_MS, PATIENCE_TICKS * fuzz->tick_ms), INIT_TICKS * fuzz->tick_ms);

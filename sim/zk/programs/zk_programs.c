@@ -126,8 +126,8 @@ static bool server_is_possible(const struct zk_run *zk, enum program_kind kind, 
         struct span line = take_line(&config);
 
         if (!is_left_out(line, kind) && !is_for_apache(line)) {
-            text_str(why,
-                     "a scenario cannot give this setting to Apache (docs/simulate/programs.md): ");
+            text_str(why, "a scenario cannot give this setting to Apache "
+                          "(docs/your-system/applications.md): ");
             text_quoted(why, line);
             return false;
         }
@@ -378,7 +378,7 @@ static void say_checks_off(struct sim *sim, void *context, uint64_t argument)
     (void)sim;
     (void)argument;
     text_init(&text, buffer, sizeof(buffer));
-    text_str(&text, "these checks are off (docs/simulate/programs.md):");
+    text_str(&text, "these checks are off (docs/your-system/applications.md):");
     for (uint32_t check = 0; check < ZK_CHECKS; check++) {
         if (zk_check_needs_builtin(zk, check) != NULL) {
             text_format(&text, " %s", zk->run->guest->checks[check].name);

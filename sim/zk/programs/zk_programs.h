@@ -1,7 +1,7 @@
 /* zk_programs.h - unmodified programs as the servers and clients of a ZooKeeper cluster.
  *
  * Such a server emits no trace events. An observer derives them from its packets and its files, so
- * the usual checks, conditions and triggers work (docs/simulate/programs.md). */
+ * the usual checks, conditions and triggers work (docs/your-system/applications.md). */
 #ifndef SIM_ZK_PROGRAMS_ZK_PROGRAMS_H
 #define SIM_ZK_PROGRAMS_ZK_PROGRAMS_H
 

@@ -299,7 +299,7 @@ class Net:
 
 
 class Request:
-    """One attempt of a client to run an operation of the service (docs/simulate/services.md).
+    """One attempt of a client to run an operation of the service (docs/your-system/protocols.md).
 
     It can be kept for later.
     """
@@ -467,7 +467,7 @@ class Condition(NamedTuple):
 # ---- Byzantine nodes ----
 
 class Altered(NamedTuple):
-    """A message or packet that a Byzantine node has altered, and is about to send (docs/simulate/bft.md).
+    """A message or packet that a Byzantine node has altered, and is about to send (docs/byzantine/faults.md).
 
     Pass main() byzantine={"resign": function}. The function receives an Altered, and signs again whatever the `faulty`
     nodes have signed, but nothing else. It returns the new fields of a message, the new bytes of a packet, or None to

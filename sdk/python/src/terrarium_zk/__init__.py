@@ -16,7 +16,7 @@ pytest loads the plugin automatically if the package terrarium-sdk is installed.
 load it with `-p terrarium_zk` or `pytest_plugins = ["terrarium_zk"]`.
 
 The `terrarium` program must be on PATH, or the environment variable TERRARIUM must contain its path. Terrarium's
-docs/simulate/test-server.md lists the fault injection commands.
+docs/your-system/test-server.md lists the fault injection commands.
 """
 
 from __future__ import annotations

@@ -268,7 +268,7 @@ const char *campaign_claim_warning(const struct campaign_byzantine *sum)
     if (!campaign_has_claim(sum)) {
         return sum->wanted && !has_sturdy_check(campaign_guest())
                    ? "the protocol makes no claim, so no violation with Byzantine nodes could be a "
-                     "finding; declare how many it `tolerates` (docs/simulate/bft.md)"
+                     "finding; declare how many it `tolerates` (docs/byzantine/faults.md)"
                    : NULL;
     }
     if (total(sum, true).tested > 0) {
@@ -343,7 +343,7 @@ static void put_locking(const struct campaign_byzantine *sum, struct text *text)
     } else if (sum->decided.lone == 0) {
         text_str(text, " LOCKING was NOT TESTED: no honest server had to decide without one that "
                        "had already decided. Run more worlds, and see the conditions in "
-                       "docs/simulate/bft.md#worlds-that-test-locking.");
+                       "docs/byzantine/faults.md#worlds-that-test-locking.");
     } else {
         text_format(text, " At %llu of ", (llu)sum->decided.lone);
         put_count(text, sum->decided.keys, "height", "heights");

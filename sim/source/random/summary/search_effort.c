@@ -179,7 +179,7 @@ void search_effort_print(const struct search_effort_report *report, uint64_t sur
     if (report->sum.late_timers + report->sum.unconfirmed > 0) {
         printf("timers: %llu world%s passed with late timers for idle threads; %llu more had a "
                "violation that exact timers did not repeat "
-               "(docs/simulate/your-servers.md#idle-timers)\n",
+               "(docs/your-system/servers.md#idle-timers)\n",
                (unsigned long long)report->sum.late_timers, cli_plural(report->sum.late_timers),
                (unsigned long long)report->sum.unconfirmed);
     }

@@ -564,7 +564,7 @@ static void print_unjudged_hangs(const struct campaign_report *report)
     }
     printf("hangs: in %llu of %llu passed world%s with faults, it could not be judged whether each "
            "node answers again; in %llu, some server was not judged at all "
-           "(docs/simulate/exits.md#hangs)\n",
+           "(docs/understand/findings.md#hangs)\n",
            worlds - COUNT(report, ANSWERED), worlds, cli_plural(worlds), COUNT(report, UNWATCHED));
 }
 

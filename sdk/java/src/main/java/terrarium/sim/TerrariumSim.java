@@ -469,7 +469,7 @@ public final class TerrariumSim {
         }
     }
 
-    /** One attempt of a client to run an operation of the service (docs/simulate/services.md). It can be kept for later. */
+    /** One attempt of a client to run an operation of the service (docs/your-system/protocols.md). It can be kept for later. */
     public static final class Request {
         public final String client;
         /** Increases with each operation of this client, and is the same in retries. */
@@ -617,7 +617,7 @@ public final class TerrariumSim {
 
     // ---- Byzantine nodes ----
 
-    /** A message or packet that a Byzantine node has altered, and is about to send (docs/simulate/bft.md). */
+    /** A message or packet that a Byzantine node has altered, and is about to send (docs/byzantine/faults.md). */
     public static final class Altered {
         public final String from;
         public final String to;

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * A ZooKeeper ensemble with fault injection. It runs in a child process, <code>terrarium test-server</code>.
  *
  * <p>The <code>terrarium</code> program must be on PATH, or the environment variable TERRARIUM must contain its path.
- * Terrarium's docs/simulate/test-server.md lists the fault injection commands.
+ * Terrarium's docs/your-system/test-server.md lists the fault injection commands.
  *
  * <p>{@link #close()} fails if a fault never fired. Begin a command with "optional" if it need not fire.
  *
