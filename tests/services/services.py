@@ -237,8 +237,8 @@ run 20s
         self.assertGreaterEqual(sight[2], 2)
 
     def test_the_examples_of_the_manual_hold(self):
-        blocks = (SOURCE / "docs/your-system/protocols.md").read_text().split("```")[1::2]
-        examples = [block for block in blocks if "\nwithin" in block and "[calm]" not in block]
+        blocks = (SOURCE / "docs/your-system/protocols.md").read_text().split("\n## Services")[1].split("```")[1::2]
+        examples = [block for block in blocks if "\nwithin" in block]
         self.assertEqual(len(examples), 2)
         for example in examples:
             self.play(HOLDS, example, "--strict")
