@@ -9,6 +9,7 @@ terrarium_test(install.root_first install 5 SERVERS COMMAND tests/packaging/root
 
 set(tutorial tests/packaging/tutorial.sh build/terrarium)
 terrarium_test(tutorial.failover install 2 COMMAND ${tutorial} docs/failover/tutorial.md)
+terrarium_test(tutorial.finding install 2 COMMAND ${tutorial} docs/understand/tutorial.md)
 terrarium_test(tutorial.glomers slow 25 COMMAND ${tutorial} docs/your-system/maelstrom.md)
 terrarium_test(tutorial.database programs 70 COMMAND ${tutorial} docs/your-system/tutorial.md)
 terrarium_test(tutorial.bft_server programs 900 COMMAND ${tutorial} docs/byzantine/servers.md)
