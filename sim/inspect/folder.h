@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-/* `folder` exists and is empty; docs/understand/findings.md lists its files. On failure, returns
+/* `folder` exists and is empty; docs/your-system/properties.md lists its files. A failure returns
  * false and sets `why`. Secrets in the output of programs are masked. */
 bool folder_write(struct run *run, const char *folder, struct text *why);
 /* The same for a checker, which must judge what was really printed. */

@@ -1,5 +1,5 @@
 /* assertions.h - which assertions of the Antithesis SDKs the programs have declared and reached, in
- * one run or in all runs of a search (docs/understand/findings.md). */
+ * one run or in all runs of a search (docs/your-system/properties.md). */
 #ifndef SIM_PROGRAMS_LAYER_ASSERTIONS_H
 #define SIM_PROGRAMS_LAYER_ASSERTIONS_H
 
