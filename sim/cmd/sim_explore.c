@@ -63,7 +63,7 @@ static const struct cli_option options_table[] = {
     [OPTION_FINDINGS] = FINDINGS_OPTION("stop once N runs have failed (default: no limit)"),
     [OPTION_KNOWN] =
         KNOWN_OPTION("only count the findings whose titles contain a line of FILE, and search\n"
-                     "for others (docs/failover/searches.md)"),
+                     "for others (docs/reference/searches.md)"),
     [OPTION_BUDGET] = BUDGET_OPTION("time limit, such as 60s or 5m (default: none)"),
     [OPTION_JOBS] = JOBS_OPTION("number of worker processes (default: one per core)"),
     [OPTION_BRUTE_FORCE] = {"brute-force", 0, NULL,
@@ -372,7 +372,7 @@ const struct cli_command cli_sim_explore = {
         "3 incomplete or nothing was tested, 5 undecided, 70 the search itself failed.",
     .example = "terrarium sim explore scenarios/failover/before_propose.scn --save findings",
     CLI_OPTIONS(options_table),
-    .page = "docs/failover/searches.md",
+    .page = "docs/reference/searches.md",
     .shared = &cli_scenario_options,
     .run = sim_explore_main,
 };

@@ -688,14 +688,14 @@ const struct cli_command cli_sim_fuzz = {
              "  --json            print JSON for scripts\n",
     .example = "terrarium sim fuzz --profile crash --budget 5m --save findings",
     CLI_OPTIONS(fuzz_options),
-    .page = "docs/failover/searches.md",
+    .page = "docs/reference/searches.md",
     .shared = &cli_scenario_options,
     .zookeeper_only = OPTION(SERVERS) | OPTION(STACKS),
     .topics =
         (const struct cli_topic[]){
             {"Byzantine faults (docs/byzantine/faults.md)",
              OPTION(FAULTY) | OPTION(ONLY) | OPTION(ENUMERATE) | OPTION(TABLE) | OPTION(REPORT)},
-            {"many machines (docs/failover/searches.md)", OPTION(SHARD) | OPTION(MERGE)},
+            {"many machines (docs/reference/searches.md)", OPTION(SHARD) | OPTION(MERGE)},
             {0}},
     .help_protocol = help_protocol,
     .run = sim_fuzz_main,

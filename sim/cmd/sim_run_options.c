@@ -60,7 +60,7 @@ static const struct cli_option run_options[] = {
     [RUN_BUDGET] =
         BUDGET_OPTION("time limit for the seeds of each file, such as 60s or 5m (default: none)"),
     [RUN_SAVE] = SAVE_OPTION("shrink the first failed seed of each group, and save it in DIR\n"
-                             "(docs/failover/searches.md)"),
+                             "(docs/reference/searches.md)"),
     [RUN_JOBS] = JOBS_OPTION("distribute the seeds or the nearby worlds over N worker processes"),
     [RUN_TRACE] = {"trace", 0, "none|roles|messages|full",
                    "level of detail in the timeline (default: roles)"},

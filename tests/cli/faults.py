@@ -2,7 +2,7 @@
 """Tests the tables of faults against the manual, and `--omit VERB` against random worlds.
 
 usage: faults.py BUILD [--short|--write]
---short tests only one kind of world. --write only updates the table of kinds in docs/failover/searches.md.
+--short tests only one kind of world. --write only updates the table of kinds in docs/reference/searches.md.
 """
 import collections
 import functools
@@ -64,7 +64,7 @@ def with_kinds(text):
     return text[:table.start(1)] + rows + text[table.end(1):]
 
 
-fuzzing = Path(ROOT, 'docs/failover/searches.md')
+fuzzing = Path(ROOT, 'docs/reference/searches.md')
 written = fuzzing.read_text(encoding='utf-8')
 if '--write' in sys.argv:
     fuzzing.write_text(with_kinds(written), encoding='utf-8')

@@ -94,7 +94,7 @@ struct fault_form {
 
 struct fault_kind {
     const char *name;
-    const char *help; /* in Markdown, for docs/failover/searches.md */
+    const char *help; /* in Markdown, for docs/reference/searches.md */
     uint32_t profiles;
     uint32_t not_for;
     uint32_t only_if;   /* the guest has all of these HAS_ bits */

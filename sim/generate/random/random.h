@@ -6,7 +6,7 @@
  * is healed, and the protocol's guarantees must hold.
  *
  * `random_any` serves every protocol that describes its setup, workload and expectations in
- * guest->worlds. ZooKeeper has its own generator (sim/zk/fuzz/). See docs/failover/searches.md. */
+ * guest->worlds. ZooKeeper has its own generator (sim/zk/fuzz/). See docs/reference/searches.md. */
 #ifndef SIM_GENERATE_RANDOM_RANDOM_H
 #define SIM_GENERATE_RANDOM_RANDOM_H
 

@@ -5,7 +5,7 @@
  * hide the bugs that another would expose ("swarm testing", Groce et al. 2012). Each fault has its
  * own line; only choices that are made again for each record, fsync or power loss stay in a `fuzz`
  * line. In the last part of a world all faults are healed, and the ensemble must converge and serve
- * requests. See docs/failover/searches.md. */
+ * requests. See docs/reference/searches.md. */
 #ifndef SIM_ZK_FUZZ_ZK_FUZZ_H
 #define SIM_ZK_FUZZ_ZK_FUZZ_H
 

@@ -1,4 +1,4 @@
-/* zk_fuzz_programs.c - random worlds for unmodified programs (docs/failover/searches.md). */
+/* zk_fuzz_programs.c - random worlds for unmodified programs (docs/reference/searches.md). */
 #include "sim/zk/fuzz/zk_fuzz_in.h"
 
 #include "base/array.h"

@@ -1,4 +1,4 @@
-/* zk_liveness.h - which failures an ensemble must tolerate. See docs/failover/searches.md.
+/* zk_liveness.h - which failures an ensemble must tolerate. See docs/reference/searches.md.
  *
  * `expendable s3`: ZAB guarantees to survive whatever happens to the disk of s3 now.
  * `available {s1, s2}`: these servers can serve without the others. If they cannot, the reason

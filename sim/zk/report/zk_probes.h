@@ -4,7 +4,7 @@
  * A fuzzer that finds no bug proves little unless its coverage is known. Each probe is a named
  * counter (guest_run.reached). `sim fuzz` adds them up and lists those that stayed at 0. Pairs of a
  * state and a fault are generated from tables, so a new fault gets its own probes. See
- * docs/failover/searches.md. */
+ * docs/reference/searches.md. */
 #ifndef SIM_ZK_REPORT_ZK_PROBES_H
 #define SIM_ZK_REPORT_ZK_PROBES_H
 

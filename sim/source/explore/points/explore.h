@@ -2,7 +2,7 @@
  *
  * Each run is a scenario of its own: the lines of the file without deadlines and outcomes, a
  * sequence for each extra fault, and an ending that heals everything and expects a recovery. A
- * finding therefore needs nothing but its text to be replayed. (docs/failover/searches.md)
+ * finding therefore needs nothing but its text to be replayed. (docs/reference/searches.md)
  *
  * The work consists of independent units, which the caller may distribute among processes:
  *
