@@ -1,8 +1,8 @@
 /* libraft.h - Debian's libraft 0.15 as a guest (a protocol under test) of the simulator.
  *
  * libraft_ops is a Raft server that uses the unmodified library. libraft_guest defines the
- * vocabulary for scenario files (docs/your-system/protocols.md). Only this folder links libraft (LGPL 3),
- * and none of its code is copied here. */
+ * vocabulary for scenario files (docs/your-system/protocols.md). Only this folder links libraft
+ * (LGPL 3), and none of its code is copied here. */
 #ifndef EXAMPLES_LIBRAFT_H
 #define EXAMPLES_LIBRAFT_H
 

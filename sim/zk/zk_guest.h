@@ -357,7 +357,8 @@ void zk_fail_session(struct zk_run *zk, enum zk_check check, uint32_t process, c
 /* Would zk_fail report a violation now, if the check is on? */
 bool zk_may_fail(const struct zk_run *zk, enum zk_check check);
 /* Call this before a check compares something that could violate it. `judged` is false if the check
- * excuses the case. A check that never gets here has tested nothing (docs/understand/verdicts.md). */
+ * excuses the case. A check that never gets here has tested nothing
+ * (docs/understand/verdicts.md). */
 static inline void zk_meets(struct zk_run *zk, enum zk_check check, bool judged)
 {
     bool is_plain = !zk->failed && !zk->ledger.failed && !zk->liar_speaks;

@@ -1,4 +1,4 @@
-/* unmodified.h - the command-line side of unmodified programs (docs/your-system/applications.md). */
+/* unmodified.h - the command line for unmodified programs (docs/your-system/applications.md). */
 #ifndef CLI_SIM_PROGRAMS_UNMODIFIED_H
 #define CLI_SIM_PROGRAMS_UNMODIFIED_H
 

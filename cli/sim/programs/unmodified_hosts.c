@@ -1,5 +1,5 @@
-/* unmodified_hosts.c - checks the entries that describe a host (docs/your-system/containers.md). Each is a
- * list of words. */
+/* unmodified_hosts.c - checks the entries that describe a host (docs/your-system/containers.md).
+ * Each is a list of words. */
 #include "cli/sim/programs/unmodified.h"
 
 #include "command/command.h"

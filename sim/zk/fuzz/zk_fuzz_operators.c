@@ -1,6 +1,6 @@
 /* zk_fuzz_operators.c - calm worlds in which an operator's commands must succeed, or be refused, as
- * docs/operate/admin.md and docs/operate/recover.md say. The check `commands` compares each response
- * with its effect. The expectations here add which response is the right one. */
+ * docs/operate/admin.md and docs/operate/recover.md say. The check `commands` compares each
+ * response with its effect. The expectations here add which response is the right one. */
 #include "base/array.h"
 #include "sim/zk/fuzz/zk_fuzz_features.h"
 

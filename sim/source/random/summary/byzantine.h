@@ -1,5 +1,6 @@
 /* byzantine.h - the Byzantine part of a campaign's report: the worlds by their number of
- * faulty servers, the verdict, and the table of behaviour against outcome (docs/byzantine/faults.md).
+ * faulty servers, the verdict, and the table of behaviour against outcome
+ * (docs/byzantine/faults.md).
  *
  * All members are sums or minima, so they do not depend on the order in which worlds finish. */
 #ifndef SIM_SOURCE_RANDOM_SUMMARY_BYZANTINE_H
