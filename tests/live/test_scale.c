@@ -50,7 +50,7 @@ static void load(const char *workload, char *figures, size_t capacity)
 }
 
 /* The limits are for memory and CPU time, which hardly depend on other load of the machine;
- * results/scale.tsv has ten thousand sessions. */
+ * bench/scale measures ten thousand sessions. */
 START_TEST(test_idle_sessions_cost_little)
 {
     const uint64_t sessions = 2000;
