@@ -64,6 +64,7 @@ static const struct apache_key apache_keys[] = {
     {"java.security.krb5.", BARE, .guard = APACHE_IF_REPLACED},
     {"jute.maxbuffer", BARE},
     {"jute.maxbuffer.extrasize", PROPERTY, .below = 1024, .odd = "-1", .odd_effect = "uses 1024"},
+    {"jvm.pause.info-threshold.ms", PARSED},
     {"kerberos.removeHostFromPrincipal", PROPERTY, .word = "true", .guard = APACHE_IF_OTHER},
     {"kerberos.removeRealmFromPrincipal", PROPERTY, .word = "true", .guard = APACHE_IF_OTHER},
     {"leaderServes", PROPERTY, .word = "no"},

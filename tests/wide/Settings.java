@@ -201,6 +201,7 @@ class Probe {
             case "dynamicConfigFile" -> Objects.toString(get(config, "dynamicConfigFileStr"), "");
             case "autopurge.snapRetainCount" -> config.getSnapRetainCount();
             case "autopurge.purgeInterval" -> config.getPurgeInterval();
+            case "jvm.pause.info-threshold.ms" -> config.getJvmPauseInfoThresholdMs();
             case "quorum.auth.enableSasl" -> get(config, "quorumEnableSasl");
             case "quorum.auth.learnerRequireSasl" -> get(config, "quorumLearnerRequireSasl");
             case "quorum.auth.serverRequireSasl" -> get(config, "quorumServerRequireSasl");

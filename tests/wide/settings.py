@@ -72,7 +72,8 @@ CONTEXTS = {  # the lines without which a key would be an error, or have no effe
 OFF = (r"maxClientCnxns|autopurge\.purgeInterval|txnLogSizeLimitInKb|largeRequestThreshold|quorumCnxnTimeoutMs|clientPortListenBacklog"
        r"|connectToLearnerMasterLimit|snapSizeLimitInKb|preAllocSize|request_throttle_max_requests|throttled_op_wait_time"
        r"|netty\.server\.outstandingHandshake\.limit")
-OTHER_DEFAULTS = ["leader.maxTimeToWaitForEpoch", "multiRead.maxOps"]  # docs/operate/apache-differences.md
+# docs/operate/apache-differences.md lists these.
+OTHER_DEFAULTS = ["fastleader.maxNotificationInterval", "leader.maxTimeToWaitForEpoch", "multiRead.maxOps"]
 # Their defaults or syntax have changed in 3.10, as that page says. They are compared with 3.9.
 CHANGED = ["admin.enableServer", "autopurge.purgeInterval", "znode.container.maxNeverUsedIntervalMs"] * (series() == "3.10")
 # When Terrarium's value `a` is less safe than Apache's value `b`. Such a difference must stop a migration. The third argument
@@ -188,10 +189,15 @@ def normal(key, value):
     return value.lower() if key == "snapshot.compression.method" else value
 
 
-def is_narrowed(field, case):
-    """Release 0.10 keeps a port on loopback if its address is written as an empty value, and the admin port if it has none."""
+def was_changed(field, case):
+    """Release 0.10 keeps a port on loopback if its address is written as an empty value, and the admin port if it has none. It also
+    repeats votes sooner by default, and has dropped two fields."""
     key, value = field.split("=", 1)
     is_written = key == case.key and (case.lines or any(flag.startswith("zookeeper.") for flag in case.flags))
+    if key in ("terrarium.maxProposals", "terrarium.overlapEpochWrites"):
+        return True
+    if field == "fastleader.maxNotificationInterval=60000" and not is_written:
+        return True
     if key == "admin.serverAddress" and not is_written:
         return True
     return is_written and value == "" and find(VALUES, key) is ADDRESSES
@@ -370,7 +376,7 @@ class Comparison:
         for case, old, new in zip(cases, ask_ours("released/read", texts), self.ours(cases)):
             if old.starts and old.fields != new.fields:
                 lost = set(old.fields.split("\x1e")) - set((new.fields or "").split("\x1e"))
-                lost = {field for field in lost if not is_narrowed(field, case)}
+                lost = {field for field in lost if not was_changed(field, case)}
                 if lost:
                     complain(f"{case} had {sorted(lost)[:3]} in {RELEASE}: {findings(new)}")
             kept += old.starts
