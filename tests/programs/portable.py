@@ -15,7 +15,7 @@ from support.checks import ROOT, expect
 EXAMPLES = Path(ROOT, 'examples')
 SEEDS = (1, 2, 3) if LONG else (1,)
 WORLD = '''workload clients=1 every=100ms
-disk keep=30% tear=50%
+{disk}
 within 30s expect progressed writes=3
 at +0s crash n1 {crash} for 100ms
 within 30s expect progressed writes=3
@@ -64,7 +64,10 @@ def fingerprints():
     if 'etcd' in names:
         unpack('etcd-server')
     for name in names:
-        world = WORLD.format(crash='kill' if name == 'apache' else 'power')  # Apache does not sync its first snapshot
+        if name == 'apache':  # it does not sync its first snapshot
+            world = WORLD.format(disk='', crash='kill')
+        else:
+            world = WORLD.format(disk='disk keep=30% tear=50%', crash='power')
         Path(f'{name}.scn').write_text(f'cluster programs {SYSTEMS[name][0]}\n{world}')
         Path(f'{name}.programs').write_text(SYSTEMS[name][1] + '\n')
     Path('worlds').write_text('unset JAVA_HOME\n' + ''.join(
