@@ -82,12 +82,18 @@ class JavaClient:
 class CountingSaslClient(puresasl.client.SASLClient):
     """kazoo repeats its token for as long as the server replies without a token or an error. This ends that loop."""
     rounds = 0
+    logged_in = False
 
     def process(self, challenge=None):
         self.rounds += 1
         if self.rounds > ROUNDS_MAX:
             raise RuntimeError(ENDLESS)
         return super().process(challenge)
+
+    def dispose(self):
+        """kazoo calls this only after a successful login."""
+        self.logged_in = True
+        super().dispose()
 
 
 puresasl.client.SASLClient = CountingSaslClient
@@ -149,6 +155,10 @@ class Kazoo:
             return ' '.join(words)
         except (exceptions.AuthFailedError, exceptions.SessionClosedRequireSaslError, exceptions.ConnectionClosedError):
             return ENDLESS if getattr(client, 'sasl_cli', None) and client.sasl_cli.rounds > ROUNDS_MAX else REFUSED
+        except exceptions.ConnectionLoss as error:
+            # A request gets this error instead of those above if it was already queued when the server refused the login.
+            login_failed = hasattr(client, 'sasl_cli') and not client.sasl_cli.logged_in
+            return REFUSED if login_failed else f'error {error!r}'
         except exceptions.KazooException as error:
             return f'error {error!r}'
         finally:
