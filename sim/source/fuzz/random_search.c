@@ -582,6 +582,7 @@ int random_search(const struct campaign_settings *settings)
         free(campaign.report.groups.at[i].shrunk);
     }
     others_drop(&others);
+    bytes_drop(&campaign.text);
     free(campaign.report.probes);
     return result;
 }
