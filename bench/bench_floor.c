@@ -81,6 +81,7 @@ static void say(struct link *link, enum kind kind, uint8_t number)
 
     message[0] = (uint8_t)kind;
     message[1] = number;
+    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): -1 fails with EBADF
     if (send(link->socket, message, length(kind), MSG_NOSIGNAL) != (ssize_t)length(kind)) {
         exit(0); /* the client has finished */
     }
@@ -239,10 +240,12 @@ static void connect_pair(struct link *one, struct link *other)
     int yes = 1;
 
     one->socket = socket(AF_INET, SOCK_STREAM, 0);
+    // NOLINTBEGIN(clang-analyzer-unix.StdCLibraryFunctions): -1 fails with EBADF
     must(bind(listener, (struct sockaddr *)&address, len) == 0 && listen(listener, 1) == 0 &&
              getsockname(listener, (struct sockaddr *)&address, &len) == 0 &&
              connect(one->socket, (struct sockaddr *)&address, len) == 0,
          "cannot open a loopback connection");
+    // NOLINTEND(clang-analyzer-unix.StdCLibraryFunctions)
     other->socket = accept(listener, NULL, NULL);
     (void)close(listener);
     (void)setsockopt(one->socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);

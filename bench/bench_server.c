@@ -54,6 +54,7 @@ static void owe(struct bench *bench, enum in_kind kind, uint64_t tag)
 {
     must(bench->waiting_count < WAITING_MAX, "too many operations are pending");
     if (tag != 0) {
+        // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): must() has checked the count
         bench->waiting[bench->waiting_count++] = (struct done){.kind = kind, .tag = tag};
     }
 }

@@ -242,6 +242,7 @@ static void loop_wait(struct terrarium *client)
         uint64_t times;
 
         pthread_mutex_lock(&client->lock);
+        // NOLINTNEXTLINE(clang-analyzer-unix.BlockInCriticalSection): it has EFD_NONBLOCK
         (void)!read(client->wake_fd, &times, sizeof times);
         client->woken = false;
         pthread_mutex_unlock(&client->lock);

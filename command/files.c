@@ -48,6 +48,7 @@ bool cli_read(const char *path, struct cli_text *text)
             text->at = grown;
             capacity = capacity == 0 ? 8192 : capacity * 2;
         }
+        // NOLINTNEXTLINE(clang-analyzer-unix.Stream): EOF is sticky, and an error discards the text
         count = fread(text->at + text->len, 1, capacity - text->len, file);
         if (count == 0) {
             break;
@@ -158,6 +159,7 @@ bool cli_write_whole(const char *path, struct span bytes)
         return true;
     }
     /* Writing in place would destroy the old content, and then fail too. */
+    // NOLINTNEXTLINE(clang-analyzer-unix.Errno): glibc keeps the 0 if no call has failed
     if (errno == ENOSPC || errno == EDQUOT || errno == EFBIG || errno == EIO) {
         cli_error(path, strerror(errno));
         return false;

@@ -278,6 +278,7 @@ static int check_output(int code)
 
     errno = 0;
     lost = fflush(stdout) != 0 || lost;
+    // NOLINTNEXTLINE(clang-analyzer-unix.Errno): glibc keeps the 0 if nothing was left to write
     if (!lost || errno == EPIPE || (poll(&out, 1, 0) == 1 && (out.revents & POLLERR) != 0)) {
         return code;
     }

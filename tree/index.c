@@ -416,6 +416,7 @@ static void index_fill_hole(struct index *index, struct index_line *line, struct
         line = index_pool_line(index, line->more);
     }
     last = index_line_count(line) - 1;
+    // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): the last line is never empty
     hole->hash[slot] = line->hash[last];
     hole->item[slot] = line->item[last];
     line->item[last] = NULL;

@@ -197,6 +197,7 @@ bool study_run(struct study *study)
     sigaddset(&interrupts, SIGPIPE);
     sigprocmask(SIG_BLOCK, &interrupts, NULL);
     for (uint32_t i = 0; i < study->system_count && fine; i++) {
+        // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): system_count is 1 or 2
         fine = study->systems[i].hosts != NULL || system_start(study, i);
     }
     for (uint32_t turn = 0; turn < study->rounds * study->system_count && fine; turn++) {

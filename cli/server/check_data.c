@@ -97,6 +97,7 @@ static struct data_log data_read_log(struct check *check, int64_t first, int64_t
     }
     log_reader_init(&reader, check->mem, TXN_BYTES_MAX);
     while (next == LOG_NEXT_MORE) {
+        // NOLINTNEXTLINE(clang-analyzer-unix.Stream): after a short piece, the reader wants no more
         size_t len = fread(piece, 1, sizeof piece, file);
 
         if (log_reader_feed(&reader, span_make(piece, len), len < sizeof piece) != ERR_OK) {

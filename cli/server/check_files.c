@@ -130,10 +130,12 @@ static bool files_are_open(const char *outer, const char *inner)
         return false;
     }
     for (const struct dirent *entry; !found && (entry = readdir(stream)) != NULL;) {
+        // NOLINTBEGIN(clang-analyzer-unix.StdCLibraryFunctions): glibc's dirfd cannot fail
         found =
             (strstr(entry->d_name, "log.") != NULL || strstr(entry->d_name, "snapshot.") != NULL) &&
             fstatat(dirfd(stream), entry->d_name, &status, 0) == 0 &&
             (status.st_mode & S_IROTH) != 0;
+        // NOLINTEND(clang-analyzer-unix.StdCLibraryFunctions)
     }
     closedir(stream);
     return found;

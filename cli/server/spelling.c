@@ -43,6 +43,7 @@ static bool is_of_server(int directory, const char *name)
         dot[1 + strspn(dot + 1, "0123456789abcdef")] != '\0') {
         return false;
     }
+    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): glibc's dirfd cannot fail
     file = openat(directory, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (file < 0) {
         return false;

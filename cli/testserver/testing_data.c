@@ -85,6 +85,7 @@ static const char *next_file(DIR *listing)
 
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): test-server has one thread */
     for (const struct dirent *entry; (entry = readdir(listing)) != NULL;) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): glibc's dirfd cannot fail */
         if (fstatat(dirfd(listing), entry->d_name, &status, 0) != 0 || S_ISREG(status.st_mode)) {
             return entry->d_name;
         }
@@ -236,6 +237,7 @@ static void remove_contained(struct testing *testing, uint32_t server, const cha
     for (const char *name; (name = next_file(listing)) != NULL;) {
         if (read_file(directory, name, &file) &&
             is_contained(testing, server, name, bytes_span(&file))) {
+            /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd cannot fail */
             (void)unlinkat(dirfd(listing), name, 0);
         }
     }

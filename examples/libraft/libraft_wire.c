@@ -139,6 +139,7 @@ enum err libraft_wire_get_configuration(struct reader *reader, struct raft_confi
             break;
         }
         memcpy(address, text.at, text.len);
+        // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): get_span fails for a longer text
         address[text.len] = 0;
         switch (raft_configuration_add(conf, id, address, role)) {
         case 0:

@@ -305,6 +305,7 @@ static bool live_list_directory(struct live_files *files, enum file_dir dir, con
         return live_complain(files, path);
     }
     /* After a process crash, new directory entries may not be durable yet. */
+    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): glibc's dirfd cannot fail
     if (dir != DIR_CONF && fsync(dirfd(stream)) != 0) {
         (void)live_complain(files, path);
         closedir(stream);

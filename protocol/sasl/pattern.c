@@ -135,10 +135,12 @@ static bool take_named_class(struct compiler *compiler)
         if (!negated && !skips(compiler, rows[i].name)) {
             continue;
         }
+        // NOLINTBEGIN(clang-analyzer-security.ArrayBound): the ranges are pairs of characters
         for (const uint8_t *at = (const uint8_t *)rows[i].ranges; *at != 0; at += 2) {
             add_range(compiler, negated ? gap : at[0], negated ? at[0] - 1u : at[1]);
             gap = at[1] + 1u;
         }
+        // NOLINTEND(clang-analyzer-security.ArrayBound)
         if (negated) {
             add_range(compiler, gap, CHARACTER_MAX);
         }

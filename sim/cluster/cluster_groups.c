@@ -14,12 +14,14 @@ static bool read_group(struct span text, struct cluster_group *group)
     struct span name = text_trim(span_make(text.at, colon == NULL ? 0 : (size_t)(colon - text.at)));
     uint64_t count;
 
+    // NOLINTBEGIN(clang-analyzer-core.NullPointerArithm): without a colon, the name is empty
     if (name.len == 0 || name.len >= sizeof(group->name) ||
         text_parse_u64(text_trim(span_make(colon + 1, (size_t)(text.at + text.len - colon) - 1)),
                        &count) != ERR_OK ||
         count == 0 || count > CLUSTER_NODES_MAX) {
         return false;
     }
+    // NOLINTEND(clang-analyzer-core.NullPointerArithm)
     *group = (struct cluster_group){.count = (uint32_t)count};
     memcpy(group->name, name.at, name.len);
     return true;

@@ -236,6 +236,7 @@ struct span edn_find_operation(struct span line)
         rest = span_after(rest, word.len);
         if (word.at[0] == ':' && nearest_index(":invoke|:ok|:fail|:info", word) != NEAREST_NONE &&
             (span_is(last, ":nemesis") || text_parse_u64(last, &process) == ERR_OK)) {
+            // NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): an empty word is no process
             return span_after(line, (size_t)(last.at - line.at));
         }
         last = word;

@@ -57,6 +57,7 @@ static void finish(struct folder *folder, FILE *file)
     bool failed = file != NULL && ferror(file) != 0;
 
     if (file != NULL && (fclose(file) != 0 || failed)) {
+        // NOLINTNEXTLINE(clang-analyzer-unix.Errno): it only chooses the words of the error
         folder->error = errno == 0 ? EIO : errno;
     }
 }

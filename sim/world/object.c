@@ -29,6 +29,7 @@ static bool add_range(uint8_t *from, uint8_t *to, struct text *why)
     if (own_start != NULL && from <= own_start && own_end <= to) {
         return add_range(from, own_start, why) && add_range(own_end, to, why);
     }
+    // NOLINTNEXTLINE(clang-analyzer-security.PointerSub): both are addresses in one segment
     if (!isolate_range(from, (size_t)(to - from))) {
         text_str(why, "too many loaded libraries have global variables");
         return false;

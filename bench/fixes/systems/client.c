@@ -48,6 +48,7 @@ static FILE *connect_to(const char *host, int timeout_ms)
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): -1 fails with EBADF
     bool connected = connect(fd, address->ai_addr, address->ai_addrlen) == 0;
     freeaddrinfo(address);
     if (!connected) {

@@ -160,9 +160,11 @@ int main(int argc, char **argv)
     directory = open(".", O_RDONLY);
     recover();
     setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): -1 fails with EBADF
     check(bind(listener, (struct sockaddr *)&address, sizeof address) == 0, "bind");
     check(listen(listener, 64) == 0, "listen");
     for (;;) {
+        // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): -1 fails with EBADF
         FILE *client = fdopen(accept(listener, NULL, NULL), "r");
         pthread_t thread;
 

@@ -170,6 +170,7 @@ static void open_server(struct server *server, struct mem *mem, const char *fold
     own = server->peers[server->config.id];
     server->folder = open(folder, O_RDONLY | O_DIRECTORY);
     server->socket = socket(AF_INET, SOCK_DGRAM, 0);
+    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): -1 fails with EBADF
     if (server->folder < 0 || bind(server->socket, own->ai_addr, own->ai_addrlen) != 0) {
         err(1, "cannot open the folder or the port");
     }

@@ -279,6 +279,7 @@ int main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN);
     recover();
     setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): -1 fails with EBADF
     if (bind(listener, (const struct sockaddr *)&address, sizeof(address)) != 0 ||
         listen(listener, CLIENTS) != 0) {
         stop("listening");

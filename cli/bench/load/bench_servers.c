@@ -158,6 +158,7 @@ static bool servers_run(struct bench_servers *servers, uint32_t index)
         setpgid(0, 0);                    /* so that Ctrl-C reaches only the parent */
         sigemptyset(&none);
         sigprocmask(SIG_SETMASK, &none, NULL);
+        // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): -1 keeps the old output
         dup2(out, STDOUT_FILENO);
         dup2(out, STDERR_FILENO);
         if (program->apache) {

@@ -144,6 +144,7 @@ static void on_request(struct exchanges *all, const struct sim_event *event, str
         request.watch || header.type == OP_ADD_WATCH ? path_history(all, exchange->path) : NULL;
     if (history != NULL && !guest_set_has(&history->watchers, event->process)) {
         guest_set_add(&history->watchers, event->process);
+        // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): the tap passes only clients
         history->watched_us[event->process] = exchange->begin_us;
     }
 }

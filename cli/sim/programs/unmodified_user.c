@@ -38,6 +38,7 @@ static bool succeeds(char *const *words)
     int status = 1;
 
     if (child == 0) {
+        // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): -1 keeps the old output
         (void)dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
         execvp(words[0], words);
         _exit(127);
@@ -60,6 +61,7 @@ static void start_again(char **words, uint32_t count)
          capacity = 0) {
         words[++count] = NULL;
     }
+    // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the last loop frees the other words
     free(words[count]);
     words[count] = NULL;
     if (count > first && count + 1 < WORDS_MAX && realpath("/proc/self/exe", program) != NULL &&

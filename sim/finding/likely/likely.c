@@ -273,6 +273,7 @@ bool likely_next(struct likely *likely, uint32_t *moment)
         uint64_t end_us = likely->times[likely->time_count - 1];
 
         *moment = moment_at(likely, end_us / likely->grid * likely->grid_done++);
+        // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): there is always a point
         if (likely->point_count == 1 || likely->points[likely->point_count - 2].moment < *moment) {
             return true;
         }
@@ -350,6 +351,7 @@ static uint64_t time_of(const struct likely *likely, uint32_t point)
 /* The increase in failed copies from the previous point to this one. */
 static int64_t step_at(const struct likely *likely, uint32_t point)
 {
+    // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): a rise never ends at point 0
     return (int64_t)likely->points[point].failed - likely->points[point - 1].failed;
 }
 
@@ -531,6 +533,7 @@ void likely_say(struct likely *likely, struct text *text)
         text_str(text, "; the largest step is at ");
         say_time(text, time_of(likely, rise.most));
     }
+    // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): a rise never ends at point 0
     if (likely->points[rise.most].moment == likely->points[rise.most - 1].moment + 1) {
         say_event(likely, time_of(likely, rise.most), text);
     }

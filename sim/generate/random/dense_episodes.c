@@ -288,6 +288,7 @@ static void put_pivot_episode(struct dense *dense)
         focus_on(dense, &cast, cast.pivot);
         put_strikes(dense, true);
     }
+    // NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): each episode sets a new focus
     put_switches(dense, &cast, outage);
 }
 

@@ -110,6 +110,7 @@ void descriptor_set(struct kernel *kernel, struct process *process, int descript
         (void)kernel_refuse(kernel, "more than 4096 descriptors", "close those that it has left");
         return;
     }
+    // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): close_range stops at table_end
     old = process->table[descriptor];
     process->table[descriptor] = object;
     if (object != NULL) {

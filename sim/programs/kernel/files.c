@@ -50,6 +50,7 @@ static bool transfer_is_aligned(const struct transfer *transfer, uint64_t offset
 
 static uint64_t transfer_offset(const struct object *file, const struct transfer *transfer)
 {
+    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): file_borrow has succeeded
     return (uint64_t)(transfer->offset < 0 ? lseek(file->copy, 0, SEEK_CUR) : transfer->offset);
 }
 

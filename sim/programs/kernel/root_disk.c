@@ -157,8 +157,10 @@ static void copy_folder(struct filling *filling, int folder)
 {
     struct dirent **entries;
     struct stat status;
+    // NOLINTBEGIN(clang-analyzer-unix.StdCLibraryFunctions): -1 fails with EBADF
     const int count =
         fstat(folder, &status) != 0 ? -1 : scandirat(folder, ".", &entries, is_inner, order_names);
+    // NOLINTEND(clang-analyzer-unix.StdCLibraryFunctions)
 
     if (count < 0) {
         filling->mistake = "it cannot be read";

@@ -204,12 +204,14 @@ static uint64_t memfd_kib(const struct tracee *tracee)
         char start[sizeof("/memfd:")] = {0};
         struct stat status;
 
+        // NOLINTBEGIN(clang-analyzer-unix.StdCLibraryFunctions): glibc's dirfd cannot fail
         if (readlinkat(dirfd(folder), entry->d_name, start, sizeof(start) - 1) > 0 &&
             strcmp(start, "/memfd:") == 0 &&
             fstatat(dirfd(folder), entry->d_name, &status, 0) == 0 &&
             is_new(seen, &count, status.st_ino)) {
             kib += (uint64_t)status.st_blocks / 2;
         }
+        // NOLINTEND(clang-analyzer-unix.StdCLibraryFunctions)
     }
     closedir(folder);
     return kib;

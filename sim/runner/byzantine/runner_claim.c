@@ -228,6 +228,7 @@ void run_claim_note_round(struct run *run, uint32_t process, int64_t round)
         faulty->lowest_round = round;
     }
     guest_set_add(&faulty->in_rounds, process);
+    // NOLINTNEXTLINE(clang-analyzer-security.ArrayBound): server_count <= GUEST_PROCESS_MAX
     faulty->rounds[process] = round;
     for (uint32_t p = 0; p < run->server_count; p++) {
         const int64_t own = faulty->rounds[p];

@@ -112,6 +112,7 @@ static void quorum_of(const struct zk_run *zk, struct guest_set *set)
 
     if (zk->leader != SIM_NONE) {
         guest_set_add(set, zk->leader);
+        // NOLINTNEXTLINE(clang-analyzer-core.BitwiseShift): there are at most 64 servers
         bits = 1ull << zk->leader;
     }
     for (uint32_t p = 0; p < zk->server_count && !zk_has_quorum(zk, bits); p++) {

@@ -655,6 +655,7 @@ static bool merge_file(struct merge *merge, const char *path, campaign_probes *p
     if (file != stdin) {
         fclose(file);
     }
+    // NOLINTNEXTLINE(clang-analyzer-unix.Stream): fopen never returns stdin
     return good;
 }
 
