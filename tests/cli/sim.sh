@@ -172,7 +172,9 @@ stopped() {
     fi
 }
 many="--seeds 1..90000000"
-world=$source/scenarios/election/world.scn
+# Several of these worlds end within that half second, also with sanitizers.
+world=short_world.scn
+printf 'cluster zookeeper voters=3\nwithin 10s expect leader ready\n' >"$world"
 # shellcheck disable=SC2086
 {
     stopped INT 130 'world.scn interrupted seeds 1..[1-9][0-9]* (0 failed)' run "$world" $many
