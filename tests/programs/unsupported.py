@@ -154,7 +154,8 @@ def guards():
     if LONG:
         cases += [('threads', (), 'more than 2000 threads'),
                   ('forks', (), 'more than 2000 threads'), ('lines', (), 'without ever waiting'),
-                  ('long-lines', (), '1 GiB'), ('many-lines', (), '1 GiB'), ('one-line', (), '1 GiB')]
+                  ('long-lines', (), 'printed more than 1 GiB'), ('one-line', (), 'printed more than 1 GiB'),
+                  ('many-lines', (), 'memory limit for the records of a run')]
     for mode, options, message in cases:
         before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
         expect_text(mode, play('run 600s', f'./runaway {mode}', *options, '--quiet', code=2), message)
