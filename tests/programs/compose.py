@@ -263,7 +263,7 @@ def own_image():
     use_real_compose()
     server = os.path.abspath(shutil.copy(f'{PROGRAM}-server', 'terrarium'))  # the image has no simulator
     layer = Layer().programs(server, *'bash sh env id find chown setpriv mkdir grep cat dirname basename readlink sed '
-                                      'test tr awk cut tail head uname sync mv'.split())
+                                      'test true tr awk cut tail head uname sync mv rm'.split())
     layer.link('/usr/bin', '../bin').add('/docker-entrypoint.sh', Path(ROOT, 'packaging/entrypoint.sh').read_bytes())
     for script in Path(ROOT, 'bin').iterdir():
         layer.add(f'/bin/{script.name}', script.read_bytes())
