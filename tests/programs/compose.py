@@ -277,6 +277,8 @@ def own_image():
     Path('own/client.py').write_text(ZOOKEEPER_CLIENT)
     smoke = Path('own/smoke.scn')
     smoke.write_text(smoke.read_text().replace('crash zoo1 kill', 'crash all power').replace('start zoo1', 'start all'))
+    with open('own/own.programs', 'a') as programs:  # the entrypoint syncs the zoo.cfg that it generates
+        programs.writelines(f'zoo{number}.disk = /conf /data /datalog /logs\n' for number in (1, 2, 3))
 
     expect_text('a power loss', make('own', 'smoke'), 'smoke.scn holds')
 
