@@ -217,7 +217,9 @@ def single_bugs():
     for bug in (bug for _, *bugs in PAIRS for bug in bugs):
         groups = search([bug], '1..12') or search([bug], '13..48')
         print(f'{bug}: {groups}', flush=True)
-        check(1 <= len(groups) <= 3, f'{bug} has {len(groups)} groups')
+        # A search divides the wrong answers with one title by its guess about the decisive fault.
+        titles = {group.partition(', probably from ')[0] for group in groups}
+        check(1 <= len(titles) <= 3, f'{bug} has {len(titles)} titles')
 
 
 main([outages, failed_fsyncs, guessed_cause, build_paths, unreliable_network, routine_lines,
