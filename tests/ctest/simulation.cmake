@@ -164,7 +164,7 @@ terrarium_test(sanitize.programs.calls sanitizers 8 ${sanitized}
                special_calls)
 programs_test(output_options programs 25 output_options.py alone)
 programs_test(kernel simulation 10 kernel.py system_calls racy_c racy_java racy_python containment no_survivors errors disk_faults
-              clock_faults reboots)
+              clock_faults reboots signals_to_init)
 programs_test(disk simulation 10 disk.py sequences random_losses power_losses order_of_losses failed_fsyncs full_disk status
               bypasses limits mappings links torn_lengths lost_pages writes_without_waiting file_systems chosen_file_system)
 programs_test(disk.calls simulation 12 disk.py unnamed_files exchanges named_pipes synced_ranges late_errors

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Tests the tracer and the kernel model. usage: kernel.py PROGRAM [CHECK...]"""
+import contextlib
 import difflib
 import fcntl
 import os
@@ -8,6 +9,7 @@ import resource
 import signal
 import socket
 import subprocess
+import time
 from pathlib import Path
 
 from harness import HERE, LONG, PROGRAM, PYTHON, execute, main, play, printed, script, sim
@@ -169,6 +171,23 @@ def no_survivors():
         wait_until('both processes have ended', lambda: not survivors())
 
 
+def signals_to_init():
+    """Slurm signals every process of a job, including the first process of each program's namespace."""
+    Path('test.scn').write_text('cluster zookeeper voters=1\nclient c1 program=app\n'
+                                'every 10ms until 500ms restart c1\nrun 600ms\n')
+    simulator = subprocess.Popen([PROGRAM, 'sim', 'run', 'test.scn', '--quiet', '--program', 'app=sleep 9'],
+                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    signalled = set()
+    while simulator.poll() is None:
+        for child in Path(f'/proc/{simulator.pid}/task/{simulator.pid}/children').read_text().split():
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(child), signal.SIGCONT)
+                signalled.add(child)
+        time.sleep(0.0005)
+    check(simulator.returncode == 0, simulator.stdout.read())
+    check(signalled, 'no process has got the signal')
+
+
 def errors():
     """What the model cannot do ends the run with a cause and a remedy."""
     os.environ['TERRARIUM_BUSY_SECONDS'] = '1'
@@ -308,6 +327,6 @@ print("locked")
 
 
 main([system_calls, time_calls, process_calls, memory_calls, packet_calls, ordinary_user, cpu_time,
-      racy_c, racy_java, racy_go, racy_python, containment, no_survivors,
+      racy_c, racy_java, racy_go, racy_python, containment, no_survivors, signals_to_init,
       errors, disk_faults, clock_faults, reboots, wall_deadlines, clock_reads, wall_clock_lease, terminal, host_locks,
       message_calls, aio_calls, special_calls, watched_host])
