@@ -174,8 +174,9 @@ def no_survivors():
 def signals_to_init():
     """Slurm signals every process of a job, including the first process of each program's namespace."""
     Path('test.scn').write_text('cluster zookeeper voters=1\nclient c1 program=app\n'
-                                'every 10ms until 500ms restart c1\nrun 600ms\n')
-    simulator = subprocess.Popen([PROGRAM, 'sim', 'run', 'test.scn', '--quiet', '--program', 'app=sleep 9'],
+                                'every 10ms until 500ms restart c1\nrun 600ms\nfinally expect printed c1 "up"\n')
+    command = "app=sh -c 'echo up; exec sleep 9'"
+    simulator = subprocess.Popen([PROGRAM, 'sim', 'run', 'test.scn', '--quiet', '--program', command],
                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     signalled = set()
     while simulator.poll() is None:
