@@ -6,7 +6,7 @@ import re
 import sys
 from pathlib import Path
 
-from harness import HERE, JAVA, LONG, PYTHON, execute, main, objects, sim
+from harness import DEBIAN_PYTHON, HERE, JAVA, LONG, PYTHON, execute, main, objects, sim
 from support.checks import ROOT, check, expect, expect_text
 
 BINARY = ('--program', 'servers=binary')
@@ -149,7 +149,9 @@ def drivers():
     execute('cc', '-o', 'driver', HERE / 'clients/driver.c', '-lzookeeper_mt')
     jars = '/usr/share/java/slf4j-nop.jar:/usr/share/java/zookeeper.jar'
     execute('javac', '-d', '.', '-cp', jars, HERE / 'clients/Driver.java')
-    return {'kazoo': f'{PYTHON} {HERE}/clients/driver.py', 'c': './driver', 'java': f'{JAVA} -cp .:{jars} Driver'}
+    # Debian's kazoo 2.8 postpones its ping whenever it receives something, so it is silent for longer than the others.
+    return {'kazoo': f'{PYTHON} {HERE}/clients/driver.py', 'old kazoo': f'{DEBIAN_PYTHON} {HERE}/clients/driver.py',
+            'c': './driver', 'java': f'{JAVA} -cp .:{jars} Driver'}
 
 
 def worse(file, driver, timeout_ms, code):
@@ -160,7 +162,7 @@ def worse(file, driver, timeout_ms, code):
 
 def against_worse_server():
     """The comparison finds the two drawbacks of strict leases. Apache ignores that key."""
-    for scenario, driver, timeout_ms, drawback in (('idle_watcher', 'kazoo', 30000, ('late', 'watch event for /b')),
+    for scenario, driver, timeout_ms, drawback in (('idle_watcher', 'old kazoo', 30000, ('late', 'watch event for /b')),
                                                    ('slow_write', 'c', 12000, ('failed', 'setData /'))):
         text = (SCENARIOS / f'{scenario}.scn').read_text()
         Path('strict.scn').write_text(re.sub('(?m)^cluster .*', r'\g<0> config="terrarium.strictLeases=true"', text))
