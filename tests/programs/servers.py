@@ -129,7 +129,7 @@ def halts_behind_its_log(world, at, *words):
 def saved_mixed_worlds():
     sim('run', SCENARIOS / 'empty_epochs.scn', '--program', 'servers=apache')
     sim('run', SCENARIOS / 'stalled_proposal.scn', '--program', f's3={APACHE_39}')
-    check(halts_behind_its_log((SCENARIOS / 'epoch_behind_log.scn').read_text(), 4.4, '--program', f's1={APACHE_39}'),
+    check(halts_behind_its_log((SCENARIOS / 'epoch_behind_log.scn').read_text(), 1, '--program', f's1={APACHE_39}'),
           'the known exit of Apache is not recognised')
 
 
