@@ -51,7 +51,7 @@ class Page {
         // A lesson has its own introduction.
         byId('facts').textContent = [recording.name, recording.seed === '' ? '' : tr`seed ${recording.seed}`,
             `${clock(recording.end)}, ${countWords(recording.events_played, 'event')}`,
-            byzantine?.power ? tr`Byzantine voting power: ${byzantine.faulty_power} of ${byzantine.power}, tolerated: ${byzantine.tolerated}` : '',
+            byzantine?.power ? tr`Byzantine voting power: ${byzantine.faulty_power ?? 0} of ${byzantine.power}, tolerated: ${byzantine.tolerated}` : '',
             byzantine && !byzantine.power ? tr`Byzantine servers: ${byzantine.faulty} of ${byzantine.servers}, tolerated: ${byzantine.tolerated}` : '',
             byzantine?.expected_loss ? tr`expected loss` : '', recording.finding ? tr`failed check: ${term(recording.finding.check)}` : '',
             this.lesson || sight.words.startsWith(about) ? '' : about, term(recording.note ?? '')].filter(fact => fact !== '').join(' · ');
