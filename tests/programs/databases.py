@@ -93,11 +93,11 @@ def loses_write(cluster, programs, faults):
     print(output.splitlines()[-1])
 
 
-def example(name, worlds, faults, loss='still lacks', crash='power', known=()):
+def example(name, worlds, faults, loss='still lacks', crash='power', known=(), first=4):
     """Runs the command in the first line of the scenario, with and without its optional part.
 
-    The short form loses a write to `faults` instead of searching for a loss, and runs a tenth of the safe worlds.
-    The unsafe search continues past findings with the titles `known`.
+    The short form loses a write to `faults` instead of searching for a loss, and runs a tenth of the safe worlds,
+    from the seed `first`. The unsafe search continues past findings with the titles `known`.
     """
     os.chdir(name)
     header, cluster = re.match(r'# terrarium sim (.*)\n(?:#.*\n)*(cluster.*)', Path(f'{name}.scn').read_text()).groups()
@@ -116,7 +116,7 @@ def example(name, worlds, faults, loss='still lacks', crash='power', known=()):
         expect_text('the unsafe set-up', output, loss)
         check(seconds < 900, f'the loss was found only after {seconds:.0f} CPU seconds')
         print(f'{name}: the loss was found in {seconds:.0f} CPU seconds')
-    print(sim(*safe, '--plain', '--strict', '--seeds', f'1..{worlds}' if LONG else f'4..{3 + worlds // 10}'))
+    print(sim(*safe, '--plain', '--strict', '--seeds', f'1..{worlds}' if LONG else f'{first}..{first - 1 + worlds // 10}'))
     os.chdir('..')
 
 
@@ -185,7 +185,7 @@ def kraft():
 def patroni():
     copy('patroni')
     os.chmod('.', 0o755)  # for the user postgres
-    example('patroni', 10, FAILOVER)
+    example('patroni', 10, FAILOVER, first=6)  # this world restarts ZooKeeper, which committed-kept needs
 
 
 main([sizes, redis, nats, sqlite, lmdb, kafka, kraft, patroni, bookkeeper, clickhouse])
