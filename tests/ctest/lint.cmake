@@ -1,5 +1,5 @@
 # The lints, and the tests of the project's own tools.
-foreach(name layers size config docs)
+foreach(name layers size config docs processors)
   terrarium_test(lint.${name} lint 2 COMMAND tools/lint_${name})
 endforeach()
 terrarium_test(lint.symbols lint 5 COMMAND tools/lint_symbols build)

@@ -12,6 +12,7 @@
 #include "sim/load/file_hash.h"
 #include "sim/load/saved.h"
 #include "sim/runner/runner.h"
+#include "sim/support/masks.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -27,7 +28,6 @@
 #ifdef __x86_64__
 #include "sim/programs/kernel/kernel.h"
 #include "sim/programs/tracer/tracer.h"
-#include "sim/support/masks.h"
 #endif
 
 #define SHOWN_MAX  8u
