@@ -176,8 +176,9 @@ def signals_to_init():
     Path('test.scn').write_text('cluster zookeeper voters=1\nclient c1 program=app\n'
                                 'every 10ms until 500ms restart c1\nrun 600ms\nfinally expect printed c1 "up"\n')
     command = "app=sh -c 'echo up; exec sleep 9'"
-    simulator = subprocess.Popen([PROGRAM, 'sim', 'run', 'test.scn', '--quiet', '--program', command],
-                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    with open('output', 'w') as output:
+        simulator = subprocess.Popen([PROGRAM, 'sim', 'run', 'test.scn', '--quiet', '--program', command],
+                                     stdout=output, stderr=subprocess.STDOUT)
     signalled = set()
     while simulator.poll() is None:
         for child in Path(f'/proc/{simulator.pid}/task/{simulator.pid}/children').read_text().split():
@@ -185,7 +186,7 @@ def signals_to_init():
                 os.kill(int(child), signal.SIGCONT)
                 signalled.add(child)
         time.sleep(0.0005)
-    check(simulator.returncode == 0, simulator.stdout.read())
+    check(simulator.returncode == 0, Path('output').read_text())
     check(signalled, 'no process has got the signal')
 
 
