@@ -16,7 +16,7 @@ terrarium_test(build.release.${previous} setup 90 COMMAND tests/live/build_relea
 
 # A commit of main that has passed the gate. The gate's costly checks of single files skip those that are the same there, so
 # they get slower as this commit gets older. Any later commit that has passed may replace it.
-set(passed 98715fd4)
+set(passed 6fada44c)
 
 # The gate uses Debian's Apache ZooKeeper 3.8.0 instead.
 set(apache_3.8 3.8.6)
