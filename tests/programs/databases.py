@@ -116,7 +116,8 @@ def example(name, worlds, faults, loss='still lacks', crash='power', known=(), f
         expect_text('the unsafe set-up', output, loss)
         check(seconds < 900, f'the loss was found only after {seconds:.0f} CPU seconds')
         print(f'{name}: the loss was found in {seconds:.0f} CPU seconds')
-    print(sim(*safe, '--plain', '--strict', '--seeds', f'1..{worlds}' if LONG else f'{first}..{first - 1 + worlds // 10}'))
+    seeds = f'1..{worlds}' if LONG else f'{first}..{first - 1 + worlds // 10}'
+    print(sim(*safe, '--plain', '--strict', '--seeds', seeds))
     os.chdir('..')
 
 
