@@ -39,7 +39,9 @@ def make(program, name, lines, server_id=1, port=CLIENT):
 
 
 def wait_serving(server):
-    wait_until('the server to serve', lambda: server.process.poll() is not None or 'serving clients' in server.log())
+    """A client port with a host name can open after the server has begun to serve."""
+    wait_until('the server to serve', lambda: server.process.poll() is not None
+               or all(words in server.log() for words in ('serving clients', '(client port)')))
     check(server.process.poll() is None, server.log())
 
 
